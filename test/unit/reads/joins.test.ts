@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { FilterTooExpensiveError } from '../../../src/records/model/errors.js';
 import { parseRows, type Row } from '../../../src/records/model/row.js';
 import { findSpace, type Space } from '../../../src/records/model/space.js';
-import { everyRow, createRowMatcher, type RowFilter } from '../../../src/records/query/filter.js';
+import { everyRow, createRowMatcher, flattenAnd, type RowFilter } from '../../../src/records/query/filter.js';
 import { parseFilter } from '../../../src/records/query/parse-filter.js';
 import { leaderMode } from '../../../src/records/query/read-mode.js';
 import {
@@ -114,6 +114,48 @@ test('a count uses the related rows as soon as all of them are listed', async ()
   const nodes = new Nodes();
   expect(await nodes.join().count(salesWith(upTo(2_000)))).toBe(4_000);
   expect(nodes.sent).toBeLessThan(3_000);
+});
+
+/** Has as many songs as sales, and each song has its id as its year. Creates only the rows that it sends, and tests only ids. */
+class LargeNodes extends Nodes {
+  readonly #length: number;
+
+  constructor(length: number) {
+    super();
+    this.#length = length;
+  }
+
+  override read<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults[Kind]>;
+  override async read(read: Read): Promise<ReadResults[ReadKind]> {
+    const listed = flattenAnd(read.filter).flatMap((part) => (part['id'] ?? part['song_id'])?.['in'] ?? []);
+    if (read.kind !== 'page') return listed.length;
+    const after = Number(read.after?.at(-1) ?? 0);
+    const following = Array.from(
+      { length: Math.min(read.limit, this.#length - after) },
+      (_, at) => after + at + 1,
+    );
+    const ids =
+      listed.length > 0 ? listed.filter((id) => Number(id) > after).slice(0, read.limit) : following;
+    this.sent += ids.length;
+    return {
+      rows: parseRows(
+        read.space,
+        ids.map((id) => [id, id]),
+      ),
+      answeredBy: 'a1',
+      position: null,
+    };
+  }
+}
+
+const countSales = (nodes: Nodes) => nodes.join().count(salesWith(upTo(1e9)));
+
+test('a join reads up to 250,000 rows of a space, and stops there', async () => {
+  expect(await countSales(new LargeNodes(249_000))).toBe(249_000);
+
+  const nodes = new LargeNodes(1e9);
+  await expect(countSales(nodes)).rejects.toMatchObject({ details: { limit: 'relatedRows', max: 250_000 } });
+  expect(nodes.sent).toBeLessThan(510_000);
 });
 
 test('a page ends when it is full', async () => {
