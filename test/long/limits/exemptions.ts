@@ -84,7 +84,7 @@ export const exemptions: readonly Exemption[] = [
   {
     stated: 'an imported file, or an unpacked workbook',
     reason: 'A file just below the limit takes minutes',
-    test: ['long/import-export/import-interrupted.test.ts', 'a file that is too large is not read'],
+    test: ['long/import-export/import-too-many-rows.test.ts', 'by the command'],
   },
   { stated: 'files of a folder', reason: isCommand },
   { stated: 'rows of one batch', reason: isNoRefusal },
@@ -99,6 +99,11 @@ export const exemptions: readonly Exemption[] = [
     stated: 'writes in flight',
     reason: isQueue,
     test: ['unit/replicaset/requests/router.test.ts', 'the leader gets 256'],
+  },
+  {
+    stated: 'of these, large writes',
+    reason: isQueue,
+    test: ['unit/replicaset/requests/large-writes.test.ts', 'waiting large writes take at most'],
   },
   {
     stated: 'queued HTTP requests of a gateway',
