@@ -45,7 +45,7 @@ export function renderRefusedReversals(
 /** Lists the rows that stay only because of other rows. */
 export function renderHeldRows(rows: readonly RowChanges[], limit: number): readonly string[] {
   if (rows.length === 0) return [];
-  const heading = `Left alone, because a transaction is reverted whole or not at all: ${formatPlainQuantity(rows.length, 'row')}. To revert parts, add --partial`;
+  const heading = `Left alone, because a transaction is reverted whole or not at all: ${formatPlainQuantity(rows.length, 'row')}. Undo the later transactions first. Only if these rows are independent, unlike those of a transfer, add --partial`;
   return [heading, ...renderList(rows, limit, (row) => `${nameRow(row)} stays: its transaction stays`)];
 }
 
@@ -94,7 +94,7 @@ function renderRowsChangedSince(overtaken: readonly OvertakenRow[], limit: numbe
 
   const heading = `Changed since, and left alone: ${formatPlainQuantity(overtaken.length, 'row')}. Correct them by hand: history SPACE ID has their former values`;
   const lines = renderList(overtaken, limit, ({ row, later }) => {
-    const laterChange = `${later.kind.toLowerCase()} at ${later.at.toISOString()} by ${renderAuthor(later.author)}`;
+    const laterChange = `${later.kind.toLowerCase()} at ${later.at.toISOString()} by ${renderAuthor(later.author)}, in the transaction ${later.transaction}`;
     return `${nameRow(row)}  ${laterChange}`;
   });
   return [heading, ...lines];

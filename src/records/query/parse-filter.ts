@@ -126,9 +126,9 @@ function parseFilterObject(input: Input, context: ParseContext): RowFilter | nul
 
     const keyContext = { ...context, path: `${context.path}.${key.name}` };
     if (value === null) {
-      const isAmbiguous = key.kind === 'field' || key.kind === 'id' || key.kind === 'relation';
-      if (isAmbiguous) throw createMissingConditionError(keyContext.path);
-      continue;
+      // Like an empty text, this can only mean that nothing is searched.
+      if (key.kind === 'search') continue;
+      throw createMissingConditionError(keyContext.path);
     }
     if (key.kind === 'field') {
       conditionsByField[key.field.name] = parseConditions(asObject(value), key.field, keyContext);

@@ -99,7 +99,7 @@ export class TaskBacklogError extends TaskQueueFullError {
   constructor(task: string, position: number) {
     super(
       task,
-      `Try again when a gateway has run them. An operator can instead give up the waiting changes: employee-gateway tasks skip --kind ${task}`,
+      `Try again when a gateway has run them. employee-gateway tasks shows if they are paused or failing. As a last resort, an operator can give up the waiting changes: employee-gateway tasks skip --kind ${task}`,
     );
     this.position = position;
   }

@@ -41,6 +41,8 @@ test.each([
   [{ size: null }, 'size'],
   [{ id: { in: null } }, 'id.in'],
   [{ parent: null }, 'parent'],
+  [{ or: null }, 'or'],
+  [{ not: null }, 'not'],
 ])('null in %j is refused at any depth', (filter, path) => {
   expect(() => parseFilter(things, filter)).toThrow(new RegExp(`^filter.${path} has no value.*isNull`));
   expect(() => parseFilter(things, { or: [{ parent: filter }] })).toThrow(`filter.or[0].parent.${path} has`);
@@ -51,7 +53,7 @@ test('null for an id of several parts is refused', () => {
   expect(() => parseFilter(copies, { id: { eq: null } })).toThrow('filter.id.eq has no value');
 });
 
-test.each([{ size: {} }, { id: {} }, { not: null }])(
+test.each([{ size: {} }, { id: {} }, { not: undefined }])(
   'the empty input %j is ignored at any depth',
   (empty) => {
     for (const filter of [
@@ -86,7 +88,7 @@ test.each<[object, number[], hasBudget: boolean]>([
   [{ or: [{ id: { gte: '3' } }, { size: { eq: 1 } }] }, [1, 3], true],
   [{ id: { ne: '1' }, and: [{ id: { ne: '2' } }] }, [3], true],
   [{ and: [{ not: { size: { eq: 1 } } }, { not: { label: { eq: 'b' } } }] }, [3], true],
-  [{ and: [], not: null }, [1, 2, 3], false],
+  [{ and: [], not: undefined }, [1, 2, 3], false],
   [{ or: [] }, [], true],
 ])('%j matches the changes of %j', (given, ids, hasBudget) => {
   const rows = [new Row([1, 1, 'a']), new Row([2, 2, 'b']), new Row([3, null, 'c'])];
