@@ -5,6 +5,7 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
+import { insertRows } from '../../support/insert-rows.js';
 import { createGate, probeSource, TaskProbe } from '../../support/task-probe.js';
 import { addTasks, isKindIdle } from './project.js';
 
@@ -178,12 +179,12 @@ describe('a row that fills its kind', () => {
 test('a full kind reports at once that the log has no memory for the changes of another program', async () => {
   const gate = createGate();
   probe.behave = () => gate.promise;
-  const addNotes = `for id = ..., select(2, ...) do box.space.notes:insert({id, 1, ('x'):rep(5000)}) end`;
-  await lua(addNotes, 100, 130);
+  const notes = { space: 'notes', row: `{id, 1, ('x'):rep(5000)}` };
+  await insertRows(cluster(), { ...notes, first: 100, last: 130 });
   await waitFor('the kind is full', () =>
     lua(`return require('records.tasks.queue').is_full('onNote', {max_rows = 1e6, max_bytes = 1e5})`),
   );
-  await lua(addNotes, 200, 15_000);
+  await insertRows(cluster(), { ...notes, first: 200, last: 15_000 });
   await waitFor('the gap is reported', async () =>
     (await readFailures('onNote')).includes('log lacks changes'),
   );
