@@ -409,7 +409,7 @@ const removing = (names: unknown) => {
 
 test.each([
   ['faxes', 'removed_spaces: must be a list'],
-  [['faxes', '_user'], 'removed_spaces[1]: must have letters'],
+  [['faxes', '_user'], 'removed_spaces[1]: must have up to 60 letters'],
   [['rooms'], 'removed_spaces[0]: rooms is a name of the declared space rooms'],
   [['halls'], 'removed_spaces[0]: halls is a name of the declared space rooms'],
 ])('removed_spaces: %j is refused', (names, problem) => {

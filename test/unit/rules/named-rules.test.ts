@@ -150,7 +150,7 @@ test.each([
   [{ writable: isOwner }, 'rules.writable: is a reserved name, which stands for read and write'],
   [{ or: [isOwner] }, 'rules.or: is a reserved name'],
   [{ yes: isOwner }, 'rules.yes: is a reserved name'],
-  [{ 'a.b': isOwner }, 'rules.a.b: must have letters'],
+  [{ 'a.b': isOwner }, 'rules.a.b: must have up to 60 letters'],
   [{ owned: null }, 'rules.owned: must be owned, true, false'],
   [[isOwner], 'rules: must be a map of rules by their names'],
   [

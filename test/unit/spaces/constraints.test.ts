@@ -69,7 +69,10 @@ describe('a mistake is reported at its path', () => {
     ],
     [{ fields: sameHotel, target: { permission: 'hotels:see' } }, 'fields[2].same: would reveal rooms.hotel'],
     [{ space: { checks: [] } }, 'checks: must be a map of 1 to 100 named filters'],
-    [{ space: { checks: { 'a.b': { hotel: { gt: 0 } } } } }, 'checks.a.b: its name must have letters'],
+    [
+      { space: { checks: { 'a.b': { hotel: { gt: 0 } } } } },
+      'checks.a.b: its name must have up to 60 letters',
+    ],
     [withCheck('hotel > 0'), 'checks.valid: must be a filter'],
     [
       withCheck({ room: { hotel: { eq: 1 } } }),
