@@ -29,8 +29,9 @@ local MIN_BATCH, MAX_BATCH = sweeper.BATCH, 10000
 -- Seconds between two sweeps while the log has room. Its growth wakes the sweeper far more often.
 local CALM_INTERVAL = 0.1
 -- Each sweep looks at all spaces, and so the next one waits this many seconds for each: while the log has room, and while it is full.
--- A backlog is removed without a wait.
 local CALM_INTERVAL_PER_SPACE, FULL_INTERVAL_PER_SPACE = 0.01, 0.001
+-- No sweep waits once the log exceeds its limits by this share of them. A bulk load can write that much during one wait.
+local URGENT_EXCESS = 1 / 4
 
 local settings = {}
 local next_calm_sweep_at, next_full_sweep_at = 0, 0
@@ -165,7 +166,8 @@ function retention.sweep()
         return false
     end
     local backlogs = settings.list_backlogs()
-    if fiber.clock() < (has_room(backlogs) and next_calm_sweep_at or next_full_sweep_at) then
+    local is_early = fiber.clock() < (has_room(backlogs) and next_calm_sweep_at or next_full_sweep_at)
+    if is_early and retention.get_share(measure_excess(backlogs)) < URGENT_EXCESS then
         return false
     end
     if not has_room(backlogs) then
