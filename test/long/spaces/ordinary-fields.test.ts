@@ -117,7 +117,7 @@ test('plan warns that a default replaces the nulls of a field that is no longer 
   expect(output).toContain('note gets its default in place of null in rows 1 and 2');
 });
 
-const withRule = (update: object) => ({ offers: { fields: offerFields, update } });
+const withRule = (update: object) => ({ offers: { fields: offerFields, write: true, update } });
 
 test('plan reports that before allows more updates than the plain rule, but not the reverse', async () => {
   const isFirst = { id: { eq: 1 } };

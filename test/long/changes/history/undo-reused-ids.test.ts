@@ -39,7 +39,10 @@ async function undoLatest(id: number, kind: string) {
 
 test('removed children do not return into a new parent, but do once their own has returned', async () => {
   await reuseProject(1);
-  const { code, output } = await undoLatest(1, 'removed');
+  expect((await undoLatest(1, 'removed')).output).toContain('tasks 1 stays: its transaction stays');
+  const { code, output } = await command(
+    'undo projects 1 --since 1h --operation removeProject --partial --apply',
+  );
   expect(output).toContain('tasks 1  its former projectId meant an earlier projects 1');
   expect(code).toBe(1);
   expect(await readTenantOfTask(1)).toBeUndefined();

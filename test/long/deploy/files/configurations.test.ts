@@ -31,8 +31,9 @@ describe.each([
   ['config.yaml', (name: string) => name, ['instance001', 'instance002', 'instance003']],
   ['kubernetes/config.yaml', (name: string) => `${name}.nodes`, ['instance-0', 'instance-1', 'instance-2']],
 ])('deploy/%s', (path, hostOf, names) => {
-  test('is the shipped configuration but for names, addresses and passwords', async () => {
-    expect(common(await readDeployed(path))).toEqual(common(await readFile(shipped, 'utf8')));
+  test('is the shipped configuration but for names, addresses, passwords and an explicit fsync', async () => {
+    const expected = `${await readFile(shipped, 'utf8')}wal: { mode: fsync }\n`;
+    expect(common(await readDeployed(path))).toEqual(common(expected));
   });
 
   test('gives each node the address of a host of its own, and leaves the passwords to the environment', async () => {

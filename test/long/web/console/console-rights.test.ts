@@ -21,7 +21,7 @@ async function openFor(...permissions: readonly string[]) {
   return page;
 }
 
-test('without salaries:read, salaries are hidden and employees can be edited', async () => {
+test('without salaries:read, salaries are hidden, and only the other fields can be edited', async () => {
   const page = await openFor('employees:read', 'employees:write', 'cluster:read');
   await untilLoaded(page);
   expect(await employeeRows(page)).toEqual([
@@ -37,8 +37,8 @@ test('without salaries:read, salaries are hidden and employees can be edited', a
   ]);
 
   await page.getByRole('button', { name: 'Edit John Doe' }).click();
-  expect(await page.locator('dialog [name=salary]').inputValue()).toBe('');
   await page.locator('dialog [name=position]').fill('Director');
+  expect(await page.locator('dialog [name=salary]').count()).toBe(0);
   await page.getByRole('button', { name: 'Save' }).click();
   await page.locator('[role=status]', { hasText: 'John Doe was changed' }).waitFor();
   expect(gateway.replicaSet.employees.rows.get(1)).toEqual([1, 'John Doe', 'Director', 5000]);
@@ -47,10 +47,8 @@ test('without salaries:read, salaries are hidden and employees can be edited', a
   );
 
   await page.locator('[data-id="2"] [data-field=salary]').click();
-  await page.keyboard.type('4100\n');
-  await page.keyboard.press('Control+z');
-  await page.getByText('Salary of Jane Smith was not undone. Its previous value was hidden').waitFor();
-  expect(gateway.replicaSet.employees.rows.get(2)?.[3]).toBe(4100);
+  await page.keyboard.type('4100');
+  expect(await page.locator('[data-id="2"] [data-field=salary] input').count()).toBe(0);
 
   await page.getByRole('button', { name: 'Add employee' }).click();
   for (const [field, text] of [
