@@ -1,5 +1,4 @@
 import { findClaim, type Claims } from '../base/claims.js';
-import { deprecatedPermissions } from '../base/deprecated-names.js';
 import type { Identity } from './identity.js';
 
 /** Maps each role that a token can have to the permissions that the role grants. */
@@ -28,7 +27,7 @@ export function parseRolePermissions(
   return { map };
 }
 
-/** Parses `role=permission,permission`, and replaces deprecated permission names. Returns null for any other form. */
+/** Parses `role=permission,permission`. Returns null for any other form. */
 function parseGrant(
   entry: string,
 ): { readonly role: string; readonly permissions: readonly string[] } | null {
@@ -36,8 +35,7 @@ function parseGrant(
   const { role = '', list = '' } = match?.groups ?? {};
   if (role.trim() === '') return null;
 
-  const permissions = splitAndTrim(list, ',').map((name) => deprecatedPermissions[name] ?? name);
-  return { role: role.trim(), permissions };
+  return { role: role.trim(), permissions: splitAndTrim(list, ',') };
 }
 
 function splitAndTrim(text: string, separator: string): string[] {

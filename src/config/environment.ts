@@ -1,9 +1,8 @@
 import { countEdits } from '../base/edit-distance.js';
-import { deprecatedPermissions, deprecatedSettings } from '../base/deprecated-names.js';
 
 /*
  * Finds the gateway's settings among environment variables. It tolerates what the environment files of Docker and
- * systemd leave in a value, such as quotes, translates deprecated names, and detects misspelled names.
+ * systemd leave in a value, such as quotes, and detects misspelled names.
  */
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -11,26 +10,10 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 /** The maximum size of a file with variables: far more than all settings together. */
 export const maxEnvironmentBytes = 2 ** 20;
 
-interface GivenSettings {
-  /** The settings that are not empty, under their current names. */
-  readonly values: Environment;
-  /** Errors about settings that have different values under their deprecated and their current name. */
-  readonly problems: readonly string[];
-  /** Warnings about deprecated names, with what to use instead. */
-  readonly deprecated: readonly string[];
-}
-
-/** Finds the settings among all variables of an environment. */
-export function findSettings(environment: Environment, settingNames: readonly string[]): GivenSettings {
-  const variables = collectNonEmptyVariables(environment);
-  const { problems, warnings } = copyDeprecatedToCurrentNames(variables);
-
-  const settings = [...variables].filter(([name]) => settingNames.includes(name));
-  return {
-    values: Object.fromEntries(settings),
-    problems,
-    deprecated: [...warnings, ...warnOfDeprecatedPermissions(variables)],
-  };
+/** Returns the settings that are not empty, among all variables of an environment. */
+export function findSettings(environment: Environment, settingNames: readonly string[]): Environment {
+  const variables = [...collectNonEmptyVariables(environment)];
+  return Object.fromEntries(variables.filter(([name]) => settingNames.includes(name)));
 }
 
 function collectNonEmptyVariables(environment: Environment): Map<string, string> {
@@ -43,41 +26,6 @@ function collectNonEmptyVariables(environment: Environment): Map<string, string>
     if (value.trim() !== '') variables.set(cleanName, value);
   }
   return variables;
-}
-
-/** Changes `variables`: sets the value of each deprecated setting under its current name, too. */
-function copyDeprecatedToCurrentNames(variables: Map<string, string>): {
-  problems: string[];
-  warnings: string[];
-} {
-  const problems: string[] = [];
-  const warnings: string[] = [];
-  for (const [oldName, newName] of Object.entries(deprecatedSettings)) {
-    const oldValue = variables.get(oldName);
-    if (oldValue === undefined) continue;
-    if (newName === null) {
-      warnings.push(`${oldName} has no effect any more: unset it`);
-      continue;
-    }
-
-    // A deprecated setting was turned on with `yes`, but its replacement takes `true`.
-    const value = oldValue === 'yes' ? 'true' : oldValue;
-    warnings.push(`${oldName} is deprecated: set ${newName}=${value} instead`);
-    if (variables.has(newName) && variables.get(newName) !== value)
-      problems.push(`${newName} and ${oldName}, its former name, differ: unset ${oldName}`);
-    variables.set(newName, value);
-  }
-  return { problems, warnings };
-}
-
-function warnOfDeprecatedPermissions(variables: ReadonlyMap<string, string>): readonly string[] {
-  const rolePermissions = variables.get('JWT_ROLE_PERMISSIONS') ?? '';
-  return Object.entries(deprecatedPermissions)
-    .filter(([oldName]) => rolePermissions.includes(oldName))
-    .map(
-      ([oldName, newName]) =>
-        `JWT_ROLE_PERMISSIONS has the deprecated permission ${oldName}: use ${newName} instead`,
-    );
 }
 
 const trailingComment = /\s#(\s.*)?$/s;
@@ -101,12 +49,10 @@ export function warnOfMisspelledSettings(
   environment: Environment,
   settingNames: readonly string[],
 ): readonly string[] {
-  const { values } = findSettings(environment, settingNames);
+  const values = findSettings(environment, settingNames);
   const unsetSettings = settingNames.filter((name) => values[name] === undefined);
   const normalizedSettings = unsetSettings.map(normalizeName);
-  const unknownNames = Object.keys(environment).filter(
-    (name) => !settingNames.includes(name) && !Object.hasOwn(deprecatedSettings, name),
-  );
+  const unknownNames = Object.keys(environment).filter((name) => !settingNames.includes(name));
 
   return unknownNames.flatMap((name) => {
     const synonym = unsetSettings[normalizedSettings.indexOf(normalizeName(name))];

@@ -69,5 +69,5 @@ async function examineConfigFile(path: string): Promise<ProjectSearchResult> {
   return namesRecordsRole(text) ? { path } : { problem: `${path} does not name the role roles.records` };
 }
 
-/** True if the text of a config.yaml has the name of our role, or its former name `roles.employees`. */
-export const namesRecordsRole = (text: string): boolean => /\broles\.(?:records|employees)\b/.test(text);
+/** True if the text of a config.yaml has the name of our role. */
+export const namesRecordsRole = (text: string): boolean => /\broles\.records\b/.test(text);

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { ConfigError } from '../base/errors.js';
 import { findIssuerProblem } from './console-client.js';
-import { type Environment, findSettings, warnOfMisspelledSettings } from './environment.js';
+import { type Environment, findSettings, isVariableSet, warnOfMisspelledSettings } from './environment.js';
 import { validateJwtSettings } from './jwt-settings.js';
 import { type Directories, defineVariables } from './variables.js';
 
@@ -29,17 +29,17 @@ export function resolveTracesUrl(settings: Settings): string | null {
  */
 export function parseSettings(environment: Environment, directories: Directories): Settings {
   const given = findSettings(environment, listSettingNames());
-  const parsed = createSettingsSchema(directories).safeParse(given.values);
+  const parsed = createSettingsSchema(directories).safeParse(given);
 
   const issues = parsed.error?.issues ?? [];
   const problems = [
-    ...issues.map((issue) => describeIssue(issue, given.values)),
-    ...validateJwtSettings(given.values),
-    ...given.problems,
+    ...issues.map((issue) => describeIssue(issue, given)),
+    ...validateJwtSettings(given),
+    // Ignoring this name could open the web UIs that it has turned off.
+    ...(isVariableSet(environment, 'PAGES') ? ['PAGES is no longer a setting: rename it to WEB_UIS'] : []),
   ];
   if (!parsed.success || problems.length > 0) {
-    // Warnings about names can explain the problems: a missing setting can be misspelled, and an invalid value
-    // can have been set under a deprecated name.
+    // Warnings about names can explain the problems: a missing setting can be misspelled.
     throw new ConfigError('Invalid settings', [...problems, ...warnOfSettingNames(environment)]);
   }
 
@@ -47,13 +47,9 @@ export function parseSettings(environment: Environment, directories: Directories
   return Object.freeze<Settings>(Object.fromEntries(entries));
 }
 
-/** Returns warnings about variables whose names are deprecated, or are likely to be misspelled settings. */
-export function warnOfSettingNames(environment: Environment): readonly string[] {
-  const settingNames = listSettingNames();
-  const misspelled = warnOfMisspelledSettings(environment, settingNames);
-  const { deprecated } = findSettings(environment, settingNames);
-  return [...misspelled, ...deprecated];
-}
+/** Returns warnings about variables that are likely to be misspelled settings. */
+export const warnOfSettingNames = (environment: Environment): readonly string[] =>
+  warnOfMisspelledSettings(environment, listSettingNames());
 
 /** True if the variable is a setting whose value is a path. */
 export function isPathSetting(name: string, value: string): boolean {

@@ -160,9 +160,6 @@ function findKeyProblem({ key }: Pair): string | null {
   return `this key is a ${type}, not a string: put quotes around it`;
 }
 
-/** The Tarantool roles of this package whose keys are checked. */
-const checkedRoles = ['roles.records', 'roles.employees'];
-
 /** True for a key in the settings of other code, which can be anything: under `app`, or under a foreign role in `roles_cfg`. */
 function isInThirdPartySettings(pairsFromRoot: readonly Pair[]): boolean {
   const keys = pairsFromRoot.map(({ key }) => String(isScalar(key) ? key.value : key));
@@ -170,7 +167,7 @@ function isInThirdPartySettings(pairsFromRoot: readonly Pair[]): boolean {
   if (!keys.includes('roles_cfg')) return false;
 
   const role = keys[keys.indexOf('roles_cfg') + 1];
-  return role !== undefined && !checkedRoles.includes(role);
+  return role !== undefined && role !== 'roles.records';
 }
 
 /** Returns where the key begins in the text; 0 if that is unknown. */

@@ -6,9 +6,8 @@ import {
   type ReplicaSetView,
 } from '../replicaset/view.js';
 import { isHomeShard } from '../shards/bucket-report.js';
-import type { ReplicationStreamStatus as StreamStatus } from '../tarantool/node-status.js';
 import { toClusterNodeHealth } from './health.js';
-import type { NodeRole, ClusterNode, ReplicationStream, Topology } from './topology.type.js';
+import type { NodeRole, ClusterNode, Topology } from './topology.type.js';
 
 const roleEnumValues = { leader: 'LEADER', follower: 'FOLLOWER', candidate: 'CANDIDATE' } as const;
 
@@ -92,14 +91,6 @@ function toClusterNode(
     declarationHash: status?.declaration?.hash ?? null,
     uptimeSeconds: currentStatus?.uptimeSeconds ?? null,
     lastSeenAt,
-    replication: (currentStatus?.replication ?? []).map(({ peer, upstream, downstream }) => ({
-      peer,
-      upstream: addDeprecatedFields(upstream),
-      downstream: addDeprecatedFields(downstream),
-    })),
+    replication: currentStatus?.replication ?? [],
   };
 }
-
-/** Adds the fields `lag` and `idle`, which clients of version 0.1.0 use, to the status of a replication stream. */
-const addDeprecatedFields = (stream: StreamStatus | null): ReplicationStream | null =>
-  stream && { ...stream, lag: stream.lagSeconds, idle: stream.idleSeconds };

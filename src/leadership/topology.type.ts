@@ -36,12 +36,6 @@ export class ReplicationStream {
   @Field(() => Float, { nullable: true, description: 'Time since the last received message.' })
   readonly idleSeconds!: number | null;
 
-  @Field(() => Float, { nullable: true, deprecationReason: 'Use `lagSeconds`.' })
-  readonly lag!: number | null;
-
-  @Field(() => Float, { nullable: true, deprecationReason: 'Use `idleSeconds`.' })
-  readonly idle!: number | null;
-
   @Field(() => String, { nullable: true, description: 'The error message, if replication has failed.' })
   readonly message!: string | null;
 }

@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import { OperationTypeNode } from 'graphql';
 import type { Logger } from 'pino';
 import type { Clock } from '../base/clock.js';
-import { withDeprecatedKeys } from '../base/deprecated-names.js';
 import { getOperationKind } from '../base/operation-kind.js';
 import type { ObservedOperation, OperationObserver, OperationResult } from './operation-observer.js';
 
@@ -94,8 +93,7 @@ function createRateLimitedLog(logger: Logger, limiter: LogRateLimiter) {
     if (!limiter.tryAdmitLine()) return;
 
     const suppressed = limiter.takeSuppressedCount();
-    // The count is also logged under its former key, `keptBack`.
-    const suppressionDetails = suppressed > 0 ? withDeprecatedKeys({ suppressed }) : {};
+    const suppressionDetails = suppressed > 0 ? { suppressed } : {};
     logger[level]({ ...buildDetails(), ...suppressionDetails }, message);
   };
 }

@@ -1,5 +1,4 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
-import { deprecatedMetrics } from '../base/deprecated-names.js';
 
 /** The prefix of all metrics of the gateway. Metrics without this prefix describe the process and come from prom-client. */
 export const metricPrefix = 'employee_gateway_';
@@ -23,19 +22,13 @@ export interface MetricDescription {
   readonly labelNames?: string[];
 }
 
-/** Adds a gauge whose samples are read at each scrape. A renamed gauge is also added under its deprecated name. */
+/** Adds a gauge whose samples are read at each scrape. */
 export function addGauge(
   registry: Registry,
   description: MetricDescription,
   read: () => readonly MetricSample[],
 ): void {
   registry.registerMetric(new Gauge(buildMetricConfig(description, read)));
-
-  for (const [deprecatedName, currentName] of Object.entries(deprecatedMetrics)) {
-    if (currentName !== description.name) continue;
-    const help = `Deprecated: use ${metricPrefix}${currentName}`;
-    addGauge(registry, { ...description, name: deprecatedName, help }, read);
-  }
 }
 
 /** Adds a counter whose totals are read at each scrape. */

@@ -1,6 +1,5 @@
 import type { Registry } from 'prom-client';
 import type { Clock } from '../base/clock.js';
-import { withDeprecatedKeys } from '../base/deprecated-names.js';
 import type {
   ClusterSource,
   ObservedArchive,
@@ -261,14 +260,13 @@ const metrics: readonly ReplicaSetMetric[] = [
   {
     name: 'requests_total',
     help: 'Requests to the replica set, by result',
-    // The label `result` is also exported under its deprecated name.
-    labelNames: Object.keys(withDeprecatedKeys({ result: '' })),
+    labelNames: ['result'],
     read: ({ counts }) => {
       const { completed, expired, cancelled, failed, refused } = counts.requests;
       const results = { completed, expired, cancelled, failed, refused };
       return Object.entries(results).map(([result, count]) => ({
         value: count,
-        labels: withDeprecatedKeys({ result }),
+        labels: { result },
       }));
     },
   },

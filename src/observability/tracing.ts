@@ -23,7 +23,6 @@ import {
 } from '@opentelemetry/resources';
 import { BasicTracerProvider, BatchSpanProcessor } from '@opentelemetry/sdk-trace-base';
 import type { Logger } from 'pino';
-import { withDeprecatedKeys } from '../base/deprecated-names.js';
 import type {
   ClusterSource,
   FinishedCall,
@@ -255,11 +254,11 @@ class OperationSpans {
   }
 
   recordWait({ target, durationMs, result }: FinishedWait, { shard }: ShardLabel): void {
-    const attributes = withDeprecatedKeys({
+    const attributes = {
       'employee_gateway.shard': shard,
       'employee_gateway.target': target,
       'employee_gateway.result': result,
-    });
+    };
     this.#recordChild(`wait for ${target}`, { durationMs, hasFailed: false, attributes });
   }
 

@@ -10,6 +10,7 @@ import { findTestTarantool } from '../support/tarantool.js';
 import {
   type Recorded,
   type RecordedChanges,
+  lastRelease,
   readReleased,
   releasedFile,
   releases,
@@ -19,19 +20,19 @@ import { type Stage, startStage } from './stage.js';
 
 /* Each released version, as it is recorded in releases/, against this one. */
 
-/** What later releases have promised differently, with the reason. */
-const exceptions: Readonly<Record<string, RegExp>> = {
-  'Relay needs the name Node':
-    /^(Node changed from an Object type to an Interface type|.* from \[?Node\b.* to \[?ClusterNode\b.*)\.$/,
-  'mutations can fail one by one since 0.2.0': /^Mutation\.\w+ changed type from (\w+)! to \1\.$/,
-  'an error code has a new name since 0.2.0': /^error code IDENTITY_UNAVAILABLE$/,
-};
+/** What the last release had only as a deprecated name, and the changelog lists as removed. */
+const removedNames = [
+  /^ReplicationStream\.(lag|idle) was removed\.$/,
+  /^check --json \.(well|problems|findings\[\]\.mend)$/,
+  /^(setting|default of) (PAGES|WORKERS|DANGEROUSLY_SERVE_EVERYBODY_WITHOUT_IDENTITY)\b/,
+  /^metric employee_gateway_(node_leads|replication_follows|requests_under_way|requests_total\{ending\})/,
+];
 
 /** The names are recorded with Tarantool 3. Nodes of 2.6 do not report their health. */
 const healthNames = /^metric \w+_node_(sick|long_pauses|longest_\w+)\{|\.status\.health\./;
 
 const isPromised = (line: string): boolean =>
-  !Object.values(exceptions).some((pattern) => pattern.test(line));
+  !removedNames.some((pattern) => pattern.test(line));
 
 describe.each(releases)('version %s', (version) => {
   let engine: string;
@@ -67,6 +68,8 @@ describe.each(releases)('version %s', (version) => {
       codes: ['IDEMPOTENCY_KEY_REUSED'],
     });
   });
+
+  if (version !== lastRelease) return;
 
   test('its clients find every type, field and argument of the GraphQL schema', async () => {
     const { spaces } = await readClusterConfig(releasedFile(version, 'tarantool3', 'config.yaml'));

@@ -17,13 +17,17 @@ export const releasedFile = (version: string, ...names: readonly string[]): stri
 export const readReleased = (version: string, ...names: readonly string[]): string =>
   readFileSync(releasedFile(version, ...names), 'utf8');
 
-/** The config.yaml of a release for one engine, with the nodes of a test. */
+/** The last release. Only its programs are promised to keep working. */
+export const lastRelease = releases.at(-1) ?? '';
+
+/** The config.yaml of a release for one engine, with the nodes of a test. The changelog tells users of 0.1.0 to adopt that of 0.3.0. */
 export const withConfigOf =
   (version: string, engine: string): Adjust =>
   (config) => {
     const { groups } = config;
     for (const key of Object.keys(config)) delete config[key];
-    Object.assign(config, parse(readReleased(version, engine, 'config.yaml')), { groups });
+    const text = readReleased(version === '0.1.0' ? '0.3.0' : version, engine, 'config.yaml');
+    Object.assign(config, parse(text), { groups });
   };
 
 /** The employees before the operations, and the events that the release sent from that cursor on. */

@@ -5,7 +5,6 @@ import { runCheckCommand } from '../../src/cli/check.js';
 import { CommandArguments } from '../../src/cli/command-arguments.js';
 import { commandsByName } from '../../src/cli/commands.js';
 import { runTopologyCommand } from '../../src/cli/topology.js';
-import { deprecatedSettings } from '../../src/base/deprecated-names.js';
 import { packageRoot } from '../../src/base/package-root.js';
 import { exportedNames } from '../support/exported-names.js';
 
@@ -53,7 +52,7 @@ export async function readSurface(gateway: {
 function settingLines(): readonly string[] {
   const rows = tableIn('docs/configuration.md');
   return [
-    ...[...Object.keys(deprecatedSettings), ...rows.map(([name]) => name)].map((name) => `setting ${name}`),
+    ...rows.map(([name]) => `setting ${name}`),
     ...rows.flatMap(([name, value]) =>
       /^(`[^`]*`|none)$/.test(value) ? [`default of ${name}: ${value}`] : [],
     ),

@@ -34,8 +34,6 @@ build_bundle() {
   tsc --ignoreConfig --noResolve --noCheck --declaration --emitDeclarationOnly --outDir dist/api src/testing/testing.ts
   tsc -p src/client --noCheck
   node dist/tools/build/bundle.js
-  # Version 0.1.0 had the program at this path.
-  echo "import './bundled/employee-gateway.js';" >dist/employee-gateway.js
 }
 
 print_page_hashes() {

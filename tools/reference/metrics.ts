@@ -2,7 +2,6 @@
 import { Registry } from 'prom-client';
 import { z } from 'zod';
 import { systemClock } from '../../src/base/clock.js';
-import { deprecatedKeys, deprecatedMetrics } from '../../src/base/deprecated-names.js';
 import { createMetrics, type MetricsSource } from '../../src/observability/metrics.js';
 import { metricPrefix } from '../../src/observability/prometheus.js';
 import { code, listAsCode, type Parts, renderTable } from './markdown.js';
@@ -31,19 +30,17 @@ function collectMetrics(): Record<string, Metric> {
   const metrics: Record<string, Metric> = {};
   for (const metric of ownMetrics.toSorted((a, b) => a.name.localeCompare(b.name, 'en'))) {
     const name = metric.name.slice(metricPrefix.length);
-    if (!Object.hasOwn(deprecatedMetrics, name)) metrics[name] = metricSchema.parse(metric);
+    metrics[name] = metricSchema.parse(metric);
   }
   return metrics;
 }
 
 function describeMetric({ type, labelNames, help }: Metric): readonly string[] {
-  const labels = labelNames.filter((label) => !Object.hasOwn(deprecatedKeys, label));
-  return [type, listAsCode(labels), `${help}.`];
+  return [type, listAsCode(labelNames), `${help}.`];
 }
 
 export function renderMetrics(): Parts {
   return {
     metrics: renderTable(['Metric', 'Type', 'Labels', 'Shows'], collectMetrics(), describeMetric),
-    deprecated: renderTable(['Metric', 'Use instead'], deprecatedMetrics, (successor) => [code(successor)]),
   };
 }

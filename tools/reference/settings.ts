@@ -1,6 +1,5 @@
 /* The tables of docs/configuration.md. test/compatibility reads the names and the defaults from these tables. */
 import { z } from 'zod';
-import { deprecatedSettings } from '../../src/base/deprecated-names.js';
 import { defineVariableGroups } from '../../src/config/variables.js';
 import { code, type Parts, renderGroups, renderTable } from './markdown.js';
 
@@ -8,12 +7,9 @@ type Variables = Readonly<Record<string, z.ZodType>>;
 
 export function renderSettings(): Parts {
   const groups = defineVariableGroups({ cwd: '.', packageRoot: '.' });
-  return {
-    ...renderGroups<Variables>(groups, (variables) =>
-      renderTable(['Variable', 'Default', 'Meaning'], variables, describeVariable),
-    ),
-    deprecated: renderTable(['Variable', 'Default', 'Use instead'], deprecatedSettings, describeDeprecated),
-  };
+  return renderGroups<Variables>(groups, (variables) =>
+    renderTable(['Variable', 'Default', 'Meaning'], variables, describeVariable),
+  );
 }
 
 function describeVariable(schema: z.ZodType, name: string): readonly string[] {
@@ -37,9 +33,4 @@ function findRange(schema: z.core.$ZodType): string | null {
   if (schema instanceof z.ZodDefault || schema instanceof z.ZodNullable) return findRange(schema.unwrap());
   const range = z.globalRegistry.get(schema)?.['range'];
   return typeof range === 'string' ? range : null;
-}
-
-function describeDeprecated(successor: string | null, name: string): readonly string[] {
-  if (name === 'WORKERS') return [code('1'), 'several gateways behind a load balancer'];
-  return ['none', successor === null ? 'nothing' : code(successor)];
 }

@@ -110,14 +110,8 @@ export function summarizeFindings(findings: readonly CheckFinding[]) {
   return { ok: errors === 0, errors, warnings };
 }
 
-/** Renders the output of `check --json`. `mend`, `well` and `problems` are deprecated aliases from version 0.1.0. */
+/** Renders the output of `check --json`. */
 export function renderFindingsAsJson(findings: readonly CheckFinding[]): string {
-  const summary = summarizeFindings(findings);
-  const output = {
-    ...summary,
-    findings: findings.map((finding) => ({ ...finding, mend: finding.fix })),
-    well: summary.ok,
-    problems: summary.errors,
-  };
+  const output = { ...summarizeFindings(findings), findings };
   return JSON.stringify(output, null, 2);
 }

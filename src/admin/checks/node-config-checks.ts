@@ -211,15 +211,6 @@ export const calledFunctions: readonly string[] = [
   'replicaset.transfer_leadership',
 ];
 
-/** The functions that gateways of version 0.2 call. A config.yaml for that version grants them, and they do not count as excess. */
-const formerFunctions: readonly string[] = [
-  'employees.get',
-  'employees.page',
-  'employees.count',
-  'employees.write',
-  'employees.diagnosis',
-];
-
 /** Returns the privileges that every Tarantool user has. */
 const listBuiltInPrivileges = (user: string): readonly PrivilegeGrant[] => [
   { object: 'universe', name: '', privileges: 'session,usage' },
@@ -244,7 +235,7 @@ export function findExcessPrivileges({
   user,
   rights,
 }: Pick<NodeDiagnosis, 'user' | 'rights'>): readonly string[] {
-  const callRights = [...calledFunctions, ...formerFunctions].map((name) => ({
+  const callRights = calledFunctions.map((name) => ({
     object: 'function',
     name,
     privileges: 'execute',

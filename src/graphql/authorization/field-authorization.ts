@@ -87,8 +87,8 @@ interface DeniedField {
 /** Creates and counts the errors of denied fields in one operation. */
 export class DeniedFields {
   #count = 0;
-  /** The extensions of the summary error, which replaces all errors beyond `maxErrors`. `withheld` is a deprecated copy of the count. */
-  readonly #summaryExtensions = { code: 'FORBIDDEN', omittedErrors: 0, withheld: 0 };
+  /** The extensions of the summary error, which replaces all errors beyond `maxErrors`. */
+  readonly #summaryExtensions = { code: 'FORBIDDEN', omittedErrors: 0 };
 
   /**
    * Makes a field null. Throws an error for each of the first `maxErrors` fields, and then one summary error. Later
@@ -102,7 +102,6 @@ export class DeniedFields {
     }
 
     this.#summaryExtensions.omittedErrors += 1;
-    this.#summaryExtensions.withheld += 1;
     if (this.#summaryExtensions.omittedErrors > 1) return null;
 
     // The extensions are serialized after execution, when the count is complete.

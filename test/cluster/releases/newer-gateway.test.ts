@@ -132,7 +132,7 @@ const revoke = (fn: string) => cluster().evaluate(leader, deleteGrant, fn);
 describe('a function that cannot be called', () => {
   test.each([
     ['the node lacks it', 'records.search'],
-    ['config.yaml does not grant it', 'employees.get'],
+    ['config.yaml does not grant it', 'replicaset.is_leader_down'],
   ])('is outdated if %s', async (_, fn) => {
     await waitForReplication(cluster());
     for (const node of [leader, follower()])

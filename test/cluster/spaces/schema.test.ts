@@ -100,11 +100,6 @@ test('every node has the spaces, the indexes that orders and filters need, the f
         'requests.applied_at': 'applied_at, id',
       },
       functions: [
-        'employees.count',
-        'employees.diagnosis',
-        'employees.get',
-        'employees.page',
-        'employees.write',
         'records.count',
         'records.diagnosis',
         'records.get',

@@ -13,7 +13,7 @@ let first: GatewayProcess;
 let second: GatewayProcess;
 let leader: string;
 
-const start = () => GatewayProcess.start(cluster().gatewayDefinition.path, { WORKERS: '2' });
+const start = () => GatewayProcess.start(cluster().gatewayDefinition.path);
 
 beforeAll(async () => {
   [first, second] = await Promise.all([start(), start()]);

@@ -105,14 +105,6 @@ test('npx employee-gateway --help tells what can be asked of it', async () => {
     expect(help).toMatch(new RegExp(`^  ${command} +\\w`, 'm'));
 });
 
-test('the program runs at its path of version 0.1.0 as well', async () => {
-  const run = promisify(execFile)(process.execPath, [
-    join(packed.directory, 'dist/employee-gateway.js'),
-    '--help',
-  ]);
-  expect((await run).stdout).toBe(await packed.run('--help'));
-});
-
 test('employee-gateway schema prints the schema that is committed', async () => {
   expect(await packed.run('schema')).toBe(await packed.read('schema.graphql'));
 });

@@ -143,17 +143,6 @@ const timingOf = (...instances: readonly object[]) =>
   ).timing;
 const replication = { failover: 'election' };
 
-test('a configuration of version 0.1 has the space of the default configuration, in the order of bytes', async () => {
-  const text = await readFile(join(packageRoot, 'cluster/instances.enabled/employees/config.yaml'), 'utf8');
-  const { roles_cfg: _, ...current } = parse(text);
-  const old = { ...current, roles: ['roles.employees', 'roles.failover'] };
-  expect(define(old)).toEqual(
-    define(parse(text.replaceAll(/, collation: unicode_ci|isolation: serializable/g, ''))),
-  );
-  const settings = { 'roles.employees': { keep_outcomes_for: 60 } };
-  expect(define({ ...old, roles_cfg: settings }).timing.idempotencyTtlMs).toBe(60_000);
-});
-
 describe('the timing of a configuration', () => {
   test('has the defaults of our role', () => {
     expect(timingOf({})).toEqual({ failoverMs: 2_100, idempotencyTtlMs: 600_000 });
@@ -322,14 +311,6 @@ describe('a configuration is rejected', () => {
       'without spaces',
       oneReplicaSet({ a: listening('h:1') }, { ...election, roles_cfg: {} }),
       ['roles_cfg["roles.records"].spaces: must be a map with at least one space'],
-    ],
-    [
-      'with a misspelt key of the former role',
-      oneReplicaSet(
-        { a: listening('h:1') },
-        { ...election, roles: ['roles.employees'], roles_cfg: { 'roles.employees': { keep_outcomes: 5 } } },
-      ),
-      [expect.stringContaining('roles_cfg["roles.employees"].keep_outcomes: is unknown; rename the role')],
     ],
     [
       'with other spaces for one instance',

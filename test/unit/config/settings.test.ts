@@ -136,32 +136,8 @@ describe('settings', () => {
     ).toEqual(['PORT', 'LOG_LEVEL', 'REQUEST_TIMEOUT_MS']);
   });
 
-  test('can have the names of released versions, with a warning for each', () => {
-    const old = { PAGES: 'console', DANGEROUSLY_SERVE_EVERYBODY_WITHOUT_IDENTITY: 'yes', WORKERS: '2' };
-    const settings = parseSettings(old, directories);
-    expect(settings).toMatchObject({ webUis: ['console'], dangerouslyAllowUnauthenticated: true });
-    expect(warnOfSettingNames(old)).toEqual([
-      'PAGES is deprecated: set WEB_UIS=console instead',
-      'DANGEROUSLY_SERVE_EVERYBODY_WITHOUT_IDENTITY is deprecated: set DANGEROUSLY_ALLOW_UNAUTHENTICATED=true instead',
-      'WORKERS has no effect any more: unset it',
-    ]);
-  });
-
-  test('must not have an old name and a new one with different values', () => {
-    expect(problemsOf({ PAGES: 'on', WEB_UIS: 'off' })).toEqual([
-      'WEB_UIS and PAGES, its former name, differ: unset PAGES',
-      'PAGES is deprecated: set WEB_UIS=on instead',
-    ]);
-    expect(parseSettings({ PAGES: 'off', WEB_UIS: 'off' }, directories).webUis).toEqual([]);
-  });
-
-  test('can have the deprecated permission cluster:steer', () => {
-    const roles = { ...identity, JWT_ROLE_PERMISSIONS: 'ops=cluster:read,cluster:steer' };
-    const permissions = parseSettings(roles, directories).jwtRolePermissions;
-    expect(permissions).toEqual(new Map([['ops', ['cluster:read', 'cluster:manage']]]));
-    expect(warnOfSettingNames(roles)).toEqual([
-      'JWT_ROLE_PERMISSIONS has the deprecated permission cluster:steer: use cluster:manage instead',
-    ]);
+  test('do not ignore PAGES, which can have turned off the web UIs', () => {
+    expect(problemsOf({ PAGES: 'off' })).toEqual(['PAGES is no longer a setting: rename it to WEB_UIS']);
   });
 
   test.each([

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { getOperationAST, parse } from 'graphql';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { deprecatedMetrics } from '../../../src/base/deprecated-names.js';
 import { errorCodes } from '../../../src/graphql/errors/error-codes.js';
 import { OperationTracker } from '../../../src/graphql/operation-tracker.js';
 import type { OperationTransport } from '../../../src/graphql/transport.js';
@@ -100,8 +99,8 @@ describe('metrics of the cluster', () => {
 
   test('count each request once by its result, and queued ones by outcome', async () => {
     expect(await read()).toMatchObject({
-      'requests_total{result="completed",ending="completed"}': 5,
-      'requests_total{result="refused",ending="refused"}': 3,
+      'requests_total{result="completed"}': 5,
+      'requests_total{result="refused"}': 3,
       requests_in_flight: 1,
       'buffered_requests_total{outcome="drained"}': 3,
       log_lines_dropped_total: 4,
@@ -109,16 +108,7 @@ describe('metrics of the cluster', () => {
       waiting_bytes: 50,
     });
     // A second scrape does not count them again.
-    expect(await read()).toMatchObject({ 'requests_total{result="completed",ending="completed"}': 5 });
-  });
-
-  test('have the same values under their deprecated names', async () => {
-    const lines = await read();
-    for (const [deprecated, name] of Object.entries(deprecatedMetrics)) {
-      const samples = Object.entries(lines).filter(([key]) => key.split('{')[0] === name);
-      expect(samples).not.toEqual([]);
-      for (const [key, value] of samples) expect(lines[key.replace(name, deprecated)]).toBe(value);
-    }
+    expect(await read()).toMatchObject({ 'requests_total{result="completed"}': 5 });
   });
 
   test('have the reachable nodes, and the replication between them', async () => {

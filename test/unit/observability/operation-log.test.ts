@@ -155,7 +155,7 @@ describe('the log of operations', () => {
     expect(lines).toHaveLength(20);
     pass(1_000);
     run(rise, { codes: ['CLUSTER_UNAVAILABLE'] });
-    expect(lines.at(-1)).toMatchObject({ suppressed: 80, keptBack: 80 });
+    expect(lines.at(-1)).toMatchObject({ suppressed: 80 });
   });
 
   test('truncates long names', () => {

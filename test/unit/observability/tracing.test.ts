@@ -83,7 +83,6 @@ test('calls and waits of concurrent operations belong to the trace of their own 
   expect([parentOf('first'), parentOf('second'), parentOf('wait for leader')]).toEqual(['One', 'Two', 'Two']);
   expect(spans().find(({ name }) => name === 'wait for leader')?.attributes).toMatchObject({
     'employee_gateway.result': 'expired',
-    'employee_gateway.ending': 'expired',
   });
 });
 

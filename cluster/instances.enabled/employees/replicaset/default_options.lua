@@ -72,8 +72,6 @@ local PEER_FUNCTIONS = {
     'replicaset.is_transferring',
 }
 
-local IS_RECORDS_ROLE = {['roles.records'] = true, ['roles.employees'] = true}
-
 ---@param options table
 ---@param ... string The keys of nested maps.
 ---@return any
@@ -105,7 +103,7 @@ end
 local function has_records_role(configured)
     local roles = as_list(configured.roles)
     for _, role in ipairs(roles) do
-        if IS_RECORDS_ROLE[role] then
+        if role == 'roles.records' then
             return true
         end
     end

@@ -9,14 +9,13 @@ local expected = {}
 -- The term in which this node, as the leader, has made all grants.
 local granted_in
 
--- `functions`: {name -> function} of this version. A grant of a former name in `renamed` covers the current name.
-function grants.configure(functions, renamed)
+-- `functions`: {name -> function}.
+function grants.configure(functions)
     expected, granted_in = {}, nil
     for user, settings in pairs(members.users()) do
         expected[user] = {}
         for _, privilege in ipairs(settings.privileges or {}) do
-            for _, given in ipairs(privilege.functions or {}) do
-                local name = renamed[given] or given
+            for _, name in ipairs(privilege.functions or {}) do
                 if functions[name] ~= nil then
                     table.insert(expected[user], name)
                 end

@@ -52,8 +52,6 @@ local transfer = require('replicaset.transfer')
 local transfer_target = require('replicaset.transfer_target')
 local trusted_clock = require('replicaset.trusted_clock')
 local validation = require('records.values.validation')
-local version_0_1 = require('records.compat.version_0_1')
-local version_0_2 = require('records.compat.version_0_2')
 local vinyl_writes = require('records.write.vinyl_writes')
 local withheld_spaces = require('records.releases.withheld_spaces')
 local word_backlog = require('records.storage.word_backlog')
@@ -143,18 +141,6 @@ local API = {
     ['replicaset.yield_candidacy'] = candidate_backoff.yield_candidacy,
     ['replicaset.is_leader_down'] = early_election.is_leader_down,
 }
-
--- Returns {name -> function} of the published functions, and the problems of the others.
-local function publish(declared)
-    local published, found = globals.publish(API)
-    globals.publish(version_0_1)
-    -- If another program owns the space, it may want the global, too.
-    local is_shared = (declared[spaces.FIRST] or {}).existing
-    for name, fn in pairs(is_shared and {} or globals.publish(version_0_2.functions(API))) do
-        published[name] = fn
-    end
-    return published, found
-end
 
 local SETTINGS = {
     access = true, changes = true, idempotency_max_records = true, idempotency_ttl = true, isolation = true, read_own_writes = true,
@@ -270,7 +256,7 @@ end
 local function configure(config)
     local declared, mistakes = parse(config.spaces)
     last_parsed = nil
-    local published, unpublished = publish(declared)
+    local published, unpublished = globals.publish(API)
     running.mistakes, running.functions = validation.set(problems.texts(mistakes)), entries.sorted_keys(published)
     shard.configure({is_ensured = schema.is_ensured, can_differ = schema.can_differ, ensure_again = function() running.ensure_again() end})
     samples.take(declared)
@@ -284,13 +270,13 @@ local function configure(config)
     recorded_spaces.configure(config.changes ~= false)
     word_backlog.configure(function() running.ensure_again() end)
     rebuild.configure({min_rows = tonumber(config.rebuild_min_rows), ensure_again = function() running.ensure_again() end})
-    grants.configure(published, version_0_2.renamed)
+    grants.configure(published)
 end
 
 local function ensure_schema()
     local term = leadership.info().term
     recorded_spaces.update()
-    local done, result = pcall(schema.ensure, running.functions, version_0_2.renamed, function() running.ensure_again() end)
+    local done, result = pcall(schema.ensure, running.functions, function() running.ensure_again() end)
     if done and result ~= nil then
         grants.mark_granted(term)
     elseif not done then
@@ -300,11 +286,8 @@ local function ensure_schema()
     return done and result
 end
 
--- `name` is the name of the role in config.yaml.
-function role.apply_as(name, config)
-    if running.name ~= nil and running.name ~= name then
-        error('roles.employees is the former name of roles.records: remove it from `roles`', 0)
-    end
+-- Called again when the configuration is reloaded.
+function role.apply(config)
     extend_slice()
     jit.opt.start(unpack(JIT_LIMITS))
     safe_snapshots.start()
@@ -323,16 +306,11 @@ function role.apply_as(name, config)
     -- First, because on Tarantool 2 a held poll would otherwise wait for ensure_schema.
     local stop_leadership = leadership.start()
     local stop_ensuring, ensure_again = leadership.on_writable(ensure_schema)
-    running.name, running.ensure_again, running.stops = name, ensure_again, {stop_ensuring, shard.stop, stop_leadership}
+    running.ensure_again, running.stops = ensure_again, {stop_ensuring, shard.stop, stop_leadership}
     for fiber_name, job in pairs(SWEEPERS) do
         table.insert(running.stops, sweeper.start(fiber_name, job))
     end
     table.insert(running.stops, clock_survey.start())
-end
-
--- Called again when the configuration is reloaded.
-function role.apply(config)
-    role.apply_as('roles.records', config)
 end
 
 -- Tarantool 3.4 and later also call this at a shutdown, while the node still accepts writes: they must be recorded.

@@ -273,7 +273,7 @@ describe('the salary of an employee', () => {
     expect(new Set(errors.map(({ path }) => JSON.stringify(path))).size).toBe(1001);
     expect(errors.at(-1)).toMatchObject({
       path: ['l6', 'nodes', 100, 'salary'],
-      extensions: { code: 'FORBIDDEN', omittedErrors: 50, withheld: 50 },
+      extensions: { code: 'FORBIDDEN', omittedErrors: 50 },
     });
     expect(JSON.stringify(body.data).match(/"salary":null/g)).toHaveLength(1050);
   });

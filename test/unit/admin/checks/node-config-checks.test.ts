@@ -3,8 +3,8 @@ import { findExcessPrivileges } from '../../../../src/admin/checks/node-config-c
 
 const execute = (name: string) => ({ object: 'function', name, privileges: 'execute' });
 
-test('the functions that a config.yaml of version 0.1 grants are no excess, and others are', () => {
-  const rights = [execute('records.get'), execute('employees.get'), execute('employees.write')];
+test('the functions of the gateway are no excess, and others are', () => {
+  const rights = [execute('records.get'), execute('records.write')];
   expect(findExcessPrivileges({ user: 'gateway', rights })).toEqual([]);
   expect(findExcessPrivileges({ user: 'gateway', rights: [...rights, execute('LUA')] })).toEqual([
     'execute on function LUA',

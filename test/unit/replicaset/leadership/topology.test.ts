@@ -77,8 +77,3 @@ test('nodeNamed() returns null for null and for unknown names', () => {
   expect(findClusterNode(null, replicaSet.view)).toBeNull();
   expect(findClusterNode('instance009', replicaSet.view)).toBeNull();
 });
-
-test('a replication stream has the deprecated names of its delays, too', () => {
-  const { upstream } = toTopology(replicaSet.view).nodes[0]?.replication[0] ?? {};
-  expect(upstream).toMatchObject({ lagSeconds: 0.001, lag: 0.001, idleSeconds: 0.2, idle: 0.2 });
-});

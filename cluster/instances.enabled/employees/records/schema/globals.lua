@@ -6,11 +6,6 @@ local globals = {}
 -- {name of a global -> its table}
 local own = {}
 
--- True if the global of this function is one of ours.
-function globals.is_own(name)
-    return own[name:match('^%w+')] ~= nil
-end
-
 -- Takes {name -> function}. Returns those that it has published, and a problem for each global that is taken.
 function globals.publish(functions)
     local published, found, is_reported = {}, {}, {}

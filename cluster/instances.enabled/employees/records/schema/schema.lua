@@ -11,7 +11,6 @@ local conditional_duplicates = require('records.schema.conditional_duplicates')
 local earlier_outcomes = require('records.sharding.earlier_outcomes')
 local enums = require('records.schema.enums')
 local fiber = require('fiber')
-local globals = require('records.schema.globals')
 local home_format = require('records.schema.home_format')
 local fibers = require('replicaset.fibers')
 local leadership = require('replicaset.leadership')
@@ -35,7 +34,6 @@ local spaces = require('records.catalog.spaces')
 local stored = require('records.releases.stored')
 local synchronous_schema = require('replicaset.health.synchronous_schema')
 local task_storage = require('records.tasks.storage')
-local validation = require('records.values.validation')
 local verified_fields = require('records.schema.verified_fields')
 local vinyl_writes = require('records.write.vinyl_writes')
 local word_schema = require('records.schema.word_schema')
@@ -70,20 +68,14 @@ local function grant(user, name)
 end
 
 -- Creates the functions with setuid, so that callers need no privilege on a space, and grants them as config.yaml says.
--- Tarantool 3 grants a new function by itself, but not if the leader fails at that moment. A grant of a former name in
--- `renamed` covers the current name too.
-local function ensure_functions(names, renamed)
-    local is_own = validation.set(names)
+-- Tarantool 3 grants a new function by itself, but not if the leader fails at that moment.
+local function ensure_functions(names)
     for _, name in ipairs(names) do
         create_function(name)
     end
     for user, settings in pairs(members.users()) do
         for _, privilege in ipairs(settings.privileges or {}) do
             for _, name in ipairs(privilege.functions or {}) do
-                if is_own[renamed[name]] and globals.is_own(name) then
-                    create_function(name)
-                    grant(user, renamed[name])
-                end
                 grant(user, name)
             end
         end
@@ -370,10 +362,10 @@ end
 
 -- Brings the schema up to date, on a writable leader. Raises Tarantool's errors. Returns false while a space has a
 -- problem; the other spaces are still served. Returns nil while a new shard waits for the others, with its grants pending.
-function schema.ensure(function_names, renamed, ensure_again)
+function schema.ensure(function_names, ensure_again)
     if readiness.problem() then
         -- Enough for reads.
-        ensure_functions(function_names, renamed)
+        ensure_functions(function_names)
         report({})
         return false
     end
@@ -381,7 +373,7 @@ function schema.ensure(function_names, renamed, ensure_again)
     wait_for_first_joins()
     if not shard.join() and not buckets.is_undivided() then
         -- The status says what this shard waits for.
-        ensure_functions({'replicaset.status'}, {})
+        ensure_functions({'replicaset.status'})
         return nil
     end
     public_role.revoke_public_privileges(spaces.parsed)
@@ -399,7 +391,7 @@ function schema.ensure(function_names, renamed, ensure_again)
     verified_fields.refresh()
     -- Before the steps: an owner can create a space between them.
     local has_differences = next(spaces.differences()) ~= nil
-    local is_complete, has_changed = ensure_spaces(function() ensure_functions(function_names, renamed) end, found, ensure_again)
+    local is_complete, has_changed = ensure_spaces(function() ensure_functions(function_names) end, found, ensure_again)
     -- A reload ends the pass before it has checked all rows. The known problems then stay until the next pass.
     if parsed == spaces.parsed then
         report(found)
