@@ -12,8 +12,7 @@ export async function runSchemaCommand(args: CommandArguments): Promise<number> 
   const { operations, tasks } = await loadProject(cluster, { warn: (text) => warnings.push(text) }).finally(
     () => printWarnings({ ...configuration, warnings }),
   );
-  // `undefined` selects the default resolver classes.
-  const schema = buildGatewaySchema(cluster.spaces, undefined, operations, { tasks });
+  const schema = buildGatewaySchema(cluster.spaces, operations, { tasks });
   const schemaText = settings.federation ? printSubgraph(schema, cluster.spaces) : printGatewaySchema(schema);
   process.stdout.write(schemaText);
   return exitCodes.success;

@@ -23,7 +23,7 @@ import { parseOperationArguments } from './values.js';
 
 /**
  * Adds the operations to a draft that already has the types of the rows.
- * @throws OperatorError if a name is taken, for example by a resolver class
+ * @throws OperatorError if a name is taken
  */
 export function addOperations(draft: SchemaDraft, operations: readonly CustomOperation[]): void {
   if (operations.length === 0) return;

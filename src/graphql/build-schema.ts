@@ -2,9 +2,7 @@ import type { GraphQLSchema } from 'graphql';
 import {
   buildSchemaSync,
   getMetadataStorage,
-  type AuthChecker,
   type BuildSchemaOptions,
-  type ClassType,
   type PubSub,
 } from 'type-graphql';
 import { subgraphPermission } from '../auth/field-permissions.js';
@@ -25,8 +23,6 @@ import { avoidTakenNames, getTopologiesQueryName, NameRegistry } from '../record
 import type { Space } from '../records/model/space.js';
 import { firstFeatures, laterFeatures, rowTypesOf } from '../records/schema.js';
 import { addTrackedTasks } from '../tasks/tracked/schema.js';
-import type { FieldAuthContext } from './authorization/field-authorization.js';
-import { resolvers as defaultResolvers } from './resolvers.js';
 import { printSdl } from './sdl.js';
 
 // type-graphql requires a PubSub as soon as there is a subscription, even if each subscription has its own source of events.
@@ -39,12 +35,7 @@ const noPubSub: PubSub = {
   },
 };
 
-/** Checks the permissions in a decorator such as `@Authorized('employees:read')`. Those in auth/field-permissions.ts apply too. */
-const authChecker: AuthChecker<FieldAuthContext> = ({ context: { identity } }, required) =>
-  required.every((permission) => identity.permissions.has(permission));
-
 const typeGraphqlOptions: Omit<BuildSchemaOptions, 'resolvers'> = {
-  authChecker,
   validate: false,
   // graphql-js checks the complete schema before its first use.
   skipCheck: true,
@@ -62,28 +53,25 @@ interface SchemaOptions {
 
 export interface SchemaSource extends SchemaOptions {
   readonly spaces: readonly Space[];
-  /** Resolver classes to serve in addition to the built-in resolvers. Default: the list in resolvers.ts. */
-  readonly resolvers?: readonly ClassType[] | undefined;
   /** The custom operations of the project. */
   readonly operations?: readonly CustomOperation[] | undefined;
 }
 
 /**
- * Builds the GraphQL schema from the declared Tarantool spaces, the project's type-graphql resolver classes, and its
- * custom operations. The schema holds no connections: resolvers get what they need from the context of each operation.
+ * Builds the GraphQL schema from the declared Tarantool spaces and the project's custom operations.
+ * The schema holds no connections: resolvers get what they need from the context of each operation.
  */
 export function buildGatewaySchema(
   spaces: readonly Space[],
-  resolvers: readonly ClassType[] = defaultResolvers,
   operations: readonly CustomOperation[] = [],
   options: SchemaOptions = {},
 ): GraphQLSchema {
-  return runAtOnce(assembleGatewaySchema({ ...options, spaces, resolvers, operations }));
+  return runAtOnce(assembleGatewaySchema({ ...options, spaces, operations }));
 }
 
 /** Does the work of `buildGatewaySchema` in slices. */
 export function* assembleGatewaySchema(source: SchemaSource): SlicedWork<GraphQLSchema> {
-  const { spaces, resolvers = defaultResolvers, operations = [] } = source;
+  const { spaces, operations = [] } = source;
   const { federation = false, introspection = false, tasks = [] } = source;
   // The metadata of type-graphql is global, so nothing may yield until `classSchema` is built.
   renameConflictingTypes(listProjectTypeNames(spaces, operations));
@@ -91,7 +79,7 @@ export function* assembleGatewaySchema(source: SchemaSource): SlicedWork<GraphQL
 
   const classSchema = buildSchemaSync({
     ...typeGraphqlOptions,
-    resolvers: [LeadershipResolver, ...resolvers],
+    resolvers: [LeadershipResolver],
     orphanedTypes: rowTypesOf(spaces),
   });
 

@@ -7,12 +7,6 @@ import type { GatewayContext } from './context.js';
 export type Plugin = ApolloServerPlugin<GatewayContext & PluginContext>;
 
 /**
- * Apollo Server plugins for users who run a clone of this repository. They are called before the project's plugins.
- * @deprecated Export plugins from `plugins.ts` beside the project's `config.yaml`: docs/apollo.md.
- */
-export const plugins: readonly Plugin[] = [];
-
-/**
  * Returns a key that is equal only for callers who may share cached results. `store.key` is equal for callers who may
  * see the same data. The subject and the claims of the token are added, because a custom operation can depend on them.
  */

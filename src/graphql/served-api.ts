@@ -5,7 +5,7 @@ import { RouteTable } from '../extensions/routes/route-table.js';
 import type { Route } from '../extensions/routes/route.js';
 import { Apollo, type ApolloOptions } from './apollo.js';
 import { Pipeline, type PipelineOptions } from './pipeline.js';
-import { checkPlugins, disablesSuggestions, plugins as repositoryPlugins, type Plugin } from './plugins.js';
+import { checkPlugins, disablesSuggestions, type Plugin } from './plugins.js';
 import { printSdlParts } from './sdl.js';
 import { buildServedSchema } from './served-schema.js';
 
@@ -93,7 +93,7 @@ export class ServedApi {
 }
 
 function* createApi(options: ApiOptions): SlicedWork<Api> {
-  const plugins = [...repositoryPlugins, ...(options.plugins ?? [])];
+  const { plugins = [] } = options;
   checkPlugins(plugins, options);
   const servedSchema = yield* buildServedSchema(options);
   yield;

@@ -5,13 +5,11 @@ import { listBuiltTypes, selectTypes } from '../records/api/deferred-types.js';
 import { recordOwnResolvers } from '../records/api/own-resolvers.js';
 import { addFieldAuthorization } from './authorization/field-authorization.js';
 import {
-  collectAuthorizedFields,
   buildPermissionTable,
   type FieldPermissions,
 } from './authorization/permission-table.js';
 import { assembleGatewaySchema, type SchemaSource } from './build-schema.js';
 import { addCostMeter } from './limits/cost-meter.js';
-import { resolvers as defaultResolvers } from './resolvers.js';
 
 /** A schema whose resolvers check permissions and count costs. */
 export interface ServedSchema {
@@ -21,13 +19,9 @@ export interface ServedSchema {
 
 /** Builds the schema for a pipeline, in slices, because the former schema serves requests meanwhile. */
 export function* buildServedSchema(options: SchemaSource): SlicedWork<ServedSchema> {
-  const { spaces, resolvers = defaultResolvers } = options;
   const schema = yield* assembleGatewaySchema(options);
   yield;
-  const permissions = buildPermissionTable(schema, {
-    ...buildClusterFieldPermissions(spaces),
-    ...collectAuthorizedFields(resolvers),
-  });
+  const permissions = buildPermissionTable(schema, buildClusterFieldPermissions(options.spaces));
   yield* addCostMeter(schema);
   yield* addFieldAuthorization(schema, permissions);
   // Must come last: it records the final resolvers, so that the gateway can tell later if a plugin has wrapped them.

@@ -7,7 +7,6 @@ import { OperatorError } from '../base/errors.js';
 import type { ContextOptions } from '../graphql/context.js';
 import { defaultLimits } from '../graphql/limits/limits.js';
 import { RateLimiter } from '../graphql/limits/rate-limiter.js';
-import type { PipelineOptions } from '../graphql/pipeline.js';
 import { ServedApi, type ApiSource } from '../graphql/served-api.js';
 import { TrustedDocuments } from '../graphql/trusted-documents.js';
 import { ExpensiveOperations } from '../observability/expensive-operations.js';
@@ -25,8 +24,6 @@ export interface HttpServerOptions extends Omit<ContextOptions, 'requestTimeoutM
   readonly settings: HttpSettings;
   /** Identifies clients. By default, all clients have all permissions. */
   readonly authenticator?: Authenticator;
-  /** The resolver classes. The default is the list in graphql/resolvers.ts. */
-  readonly resolvers?: PipelineOptions['resolvers'];
   /** Controls the processes of the nodes; null or absent unless `npm start` runs them. */
   readonly localNodes?: LocalNodeControl | null;
   /** Signs tokens for local development; null or absent unless `npm start` serves only this machine. */

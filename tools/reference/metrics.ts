@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { systemClock } from '../../src/base/clock.js';
 import { createMetrics, type MetricsSource } from '../../src/observability/metrics.js';
 import { metricPrefix } from '../../src/observability/prometheus.js';
-import { code, listAsCode, type Parts, renderTable } from './markdown.js';
+import { listAsCode, type Parts, renderTable } from './markdown.js';
 
 /** The types of prom-client omit the labels of a registered metric. */
 const metricSchema = z.object({ type: z.string(), labelNames: z.array(z.string()), help: z.string() });

@@ -21,7 +21,7 @@ export function* warnOfTakenNames(
   const newSpaces = listDeclaredSpaces(after).filter(({ names }) => !servedRowTypes.has(names.type));
   if (newSpaces.length === 0 || before.length === 0) return [];
 
-  const servedSchema = yield* assembleGatewaySchema({ spaces: before, resolvers: [] });
+  const servedSchema = yield* assembleGatewaySchema({ spaces: before });
   const servedTypes = servedSchema.getTypeMap();
   return newSpaces.flatMap((space) => {
     // A space with another singular keeps the types that are named after its plural.

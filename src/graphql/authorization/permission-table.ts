@@ -1,5 +1,4 @@
 import { isObjectType, type GraphQLSchema } from 'graphql';
-import { getMetadataStorage, type ClassType } from 'type-graphql';
 import type { RequiredPermissions } from '../../auth/field-permissions.js';
 import { isRootTypeName, listBuiltTypes } from '../../records/api/deferred-types.js';
 import { findMember } from '../../records/api/feature.js';
@@ -52,22 +51,6 @@ export function buildPermissionTable(
     return table.get(coordinate);
   }
   return { get };
-}
-
-/** Returns the permissions that `@Authorized` requires for the root fields of these type-graphql resolver classes. */
-export function collectAuthorizedFields(resolvers: readonly ClassType[]): RequiredPermissions {
-  const { queries, mutations, subscriptions } = getMetadataStorage();
-  const fieldsByRootType = { Query: queries, Mutation: mutations, Subscription: subscriptions };
-
-  const permissions: Record<string, readonly string[]> = {};
-  for (const [typeName, fields] of Object.entries(fieldsByRootType)) {
-    for (const { target, schemaName, roles } of fields) {
-      // The metadata is global, so it also has classes that are not served.
-      const isServed = resolvers.some((resolver) => resolver === target);
-      if (isServed && roles !== undefined) permissions[`${typeName}.${schemaName}`] = roles.map(String);
-    }
-  }
-  return permissions;
 }
 
 function listBuiltRootCoordinates(schema: GraphQLSchema): string[] {

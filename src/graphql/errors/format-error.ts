@@ -111,9 +111,6 @@ function convertGraphQLError(error: GraphQLError, cause: GraphQLError): PublicEr
   const { message } = error;
   if (code === maskedError.code) return null;
 
-  // `@Authorized` of type-graphql uses this code for a missing permission.
-  if (code === 'UNAUTHORIZED') return { code: 'FORBIDDEN', message };
-
   // An error of a resolver has a path, and is public only if its code is known.
   // An error without a path and without a wrapped cause refuses the request itself, and is public with any code.
   const refusesWholeRequest = error === cause && error.path === undefined;

@@ -85,9 +85,9 @@ export function createLiveInspector(
   }
 
   function dependsOnCaller({ type, field }: SelectedField): boolean {
-    // Queries of type-graphql resolver classes are custom code too. Unlike generated queries, they have no `extensions.requires`.
-    const isResolverClassQuery = type === queryType && field.extensions.requires === undefined;
-    return field.extensions.isPersonal ?? isResolverClassQuery;
+    // Unlike generated queries, those about the cluster have no `extensions.requires`.
+    const isClusterQuery = type === queryType && field.extensions.requires === undefined;
+    return field.extensions.isPersonal ?? isClusterQuery;
   }
 
   return (valid) => {

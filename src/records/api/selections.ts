@@ -65,7 +65,7 @@ const isWrapped = ({ field }: Subfield): boolean => !hasOwnResolver(field);
 
 /**
  * Returns the stored fields that the selections inside `parents` read from their rows. Null means that whole rows are needed:
- * a computed field, a resolver class or a plugin gets the rows, and might read any field.
+ * a computed field or a plugin gets the rows, and might read any field.
  */
 function listUsedFields(parents: readonly Subfield[], fragments: Fragments): readonly SpaceField[] | null {
   if (parents.some(isWrapped)) return null;

@@ -44,15 +44,10 @@ export const encodeImportSteps = (write: WriteSteps, identity: string): EncodedW
   omits_rows: true,
 });
 
-/** Encodes the steps of a resolver class for one space, or of a custom operation for several. */
+/** Encodes the steps of a custom operation. */
 export function encodeComputedSteps(write: CodeWrite | ProbeWrite | DryRunWrite): EncodedWrite {
   const { origin, spaces, steps } = write;
   const spaceNames = spaces.map(({ name }) => name);
-  if (origin.kind === 'resolver') {
-    const identity = JSON.stringify([origin.name, origin.args]);
-    return { space: spaceNames[0] ?? null, ...encodeBatch(steps.map(encodeStep)), identity };
-  }
-
   const identity = JSON.stringify([origin.name, [origin.args, spaceNames]]);
   if (write.transaction !== undefined) {
     const operations = steps.map((step, index) => withParent(encodeStep(step), step, index));

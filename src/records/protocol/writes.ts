@@ -326,10 +326,9 @@ export function parseWriteReply(reply: Reply, write: Write, requestId: string): 
  * step, whose shape depends on where the write comes from:
  *
  * - `row`, `list` and `sequence`, the generated mutations: the row itself.
- * - `resolver`, a project's resolver class: `[row]`.
  * - `operation`, a project's custom operation: a slot for each of `spaces`, such as `[[], [row]]` for a row of the second space.
  *
- * A project's code can compute other steps in a retry, which still gets the rows of the first attempt. So for `resolver` and
+ * A project's code can compute other steps in a retry, which still gets the rows of the first attempt. So for
  * `operation`, the number of rows is not checked against the steps.
  */
 function parseWrittenRows(
@@ -355,10 +354,8 @@ function parseWrittenRows(
   }
 
   // All other writes change one space.
-  let rows = results;
-  if (origin.kind === 'resolver') rows = results.flat();
-  else assertOneRowPerStep(rows, steps);
-  return spaces[0] === undefined ? [] : parse(spaces[0], rows);
+  assertOneRowPerStep(results, steps);
+  return spaces[0] === undefined ? [] : parse(spaces[0], results);
 }
 
 function assertOneRowPerStep(rows: readonly unknown[], steps: Write['steps']): void {

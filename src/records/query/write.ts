@@ -96,9 +96,10 @@ export type WriteOrigin =
   | { readonly kind: 'row' | 'list' }
   /** The client has given rows with children, or several mutations. Each list has `size` of the steps. */
   | { readonly kind: 'sequence'; readonly lists: readonly { size: number; owner: string | undefined }[] }
-  /** A resolver class has computed the steps, for one space. The steps can differ in a retry, which has the same name and `args`. */
-  | { readonly kind: 'resolver'; readonly name: string; readonly args: object }
-  /** Like `resolver`, for a custom operation. If the operation has failed, no step takes effect, and the failure is stored. */
+  /**
+   * Custom code has computed the steps. They can differ in a retry, which has the same name and `args`. If the operation has failed, no
+   * step takes effect, and the failure is stored.
+   */
   | { readonly kind: 'operation'; readonly name: string; readonly args: object; readonly hasFailed: boolean };
 
 export type ComputedOrigin = Extract<WriteOrigin, { name: string }>;
@@ -294,7 +295,7 @@ export class TrialPassedError extends Error {}
 
 /** True if custom code has computed the steps, so that they can differ in a retry. */
 export const isComputed = (origin: WriteOrigin): origin is ComputedOrigin =>
-  origin.kind === 'resolver' || origin.kind === 'operation';
+  origin.kind === 'operation';
 
 export const getReads = (write: Write): readonly PlacedRead[] => ('reads' in write ? write.reads : []);
 

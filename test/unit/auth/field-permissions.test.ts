@@ -39,7 +39,7 @@ test('a field with a permission is protected wherever its value can be seen, exc
       ],
     },
   });
-  const schema = buildGatewaySchema(spaces, []);
+  const schema = buildGatewaySchema(spaces);
   const required = buildPermissionTable(schema, buildClusterFieldPermissions(spaces));
   const coordinates = Object.values(schema.getTypeMap()).flatMap((type) => {
     if (isEnumType(type)) return type.getValues().map(({ name }) => `${type.name}.${name}`);

@@ -1,9 +1,5 @@
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { parse } from 'yaml';
 import { runAtOnce } from '../../../src/base/slices.js';
-import { packageRoot } from '../../../src/base/package-root.js';
 import { type ClusterContent, defineCluster } from '../../../src/config/definition.js';
 
 const fields = [

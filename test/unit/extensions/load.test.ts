@@ -227,7 +227,7 @@ test.each(['level', 'ancestors'])('a computed field cannot take the name %s of a
 const printWith = async (values: readonly string[]) => {
   const declared = declare({ tasks: { fields: [{ name: 'status', type: 'string', values }] } });
   const { operations } = await loadProject({ ...project(), spaces: declared });
-  return printGatewaySchema(buildGatewaySchema(declared, [], operations));
+  return printGatewaySchema(buildGatewaySchema(declared, operations));
 };
 
 test('an operation shares the enum of a field, if it has the same values', async () => {

@@ -1,6 +1,5 @@
 import 'reflect-metadata';
 import { GraphQLError } from 'graphql';
-import { AuthorizationError } from 'type-graphql';
 import { describe, expect, test } from 'vitest';
 import { BadInputError } from '../../../src/base/errors.js';
 import { formatError, findInternalCause } from '../../../src/graphql/errors/format-error.js';
@@ -113,10 +112,6 @@ describe('a public error', () => {
 test('an error of a plugin, which has no path, keeps its code', () => {
   const error = new GraphQLError('Closed', { extensions: { code: 'CLOSED', until: 7 } });
   expect(format(error)).toEqual({ message: 'Closed', extensions: { code: 'CLOSED', until: 7 } });
-});
-
-test('the error of @Authorized is FORBIDDEN', () => {
-  expect(format(thrownByResolver(new AuthorizationError())).extensions).toEqual({ code: 'FORBIDDEN' });
 });
 
 describe('an unknown error', () => {

@@ -27,7 +27,7 @@ const spaces = declare({
     ],
   },
 });
-const schema = buildGatewaySchema(spaces, []);
+const schema = buildGatewaySchema(spaces);
 const createIntrospector = () => new Introspector(schema, { alwaysAllowedSize: 0, sharesResponses: true });
 const introspector = createIntrospector();
 

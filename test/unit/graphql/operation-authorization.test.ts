@@ -10,7 +10,7 @@ import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { identityWith } from '../../support/fakes/identities.js';
 import { declare, spaces } from '../../support/spaces.js';
 
-const schema = buildGatewaySchema(spaces, []);
+const schema = buildGatewaySchema(spaces);
 const validated = buildPermissionTable(schema, buildClusterFieldPermissions(spaces));
 const maxRequiredPermissions = createMaxRequiredPermissions(schema, validated);
 const authorize = createOperationAuthorizer(schema, validated);
@@ -58,7 +58,7 @@ test('a filter in a variable needs the permission of a private field three space
     orders: { fields: [id, { name: 'customer_id', type: 'unsigned', references: 'customers' }] },
     customers: { fields: [id, { name: 'debt', type: 'unsigned', permission: 'debts:read' }] },
   });
-  const chainSchema = buildGatewaySchema(chain, []);
+  const chainSchema = buildGatewaySchema(chain);
   const permissions = buildPermissionTable(chainSchema, buildClusterFieldPermissions(chain));
   const asked = {
     ...operationIn('query ($f: LineFilter) { lines(filter: $f) { totalCount } }'),
@@ -103,7 +103,7 @@ describe('a permission is needed through every path', () => {
     },
   });
   const all = ['teams:read', 'users:read', 'funds:read', 'links:read'];
-  const relatedSchema = buildGatewaySchema(related, []);
+  const relatedSchema = buildGatewaySchema(related);
   const check = createOperationAuthorizer(
     relatedSchema,
     buildPermissionTable(relatedSchema, buildClusterFieldPermissions(related)),

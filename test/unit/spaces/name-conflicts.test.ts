@@ -61,7 +61,7 @@ test('the console uses the names of the types that have given way', () => {
     customers,
     ...Object.fromEntries(rivals.map((type) => [toSpaceName(type), plain])),
   });
-  const schema = buildGatewaySchema(spaces, []);
+  const schema = buildGatewaySchema(spaces);
   const described = describeSpaces({ spaces, schema }, new Set(listAllPermissions(spaces)));
 
   const operations = described.flatMap((space) => [

@@ -44,7 +44,7 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
     { ...keys, name: `nullable_${index}_id`, is_nullable: true },
   ]);
   const spaces = declare({ things: { fields: [{ name: 'id', type: 'unsigned' }, ...allFields] } });
-  const schema = buildGatewaySchema(spaces, []);
+  const schema = buildGatewaySchema(spaces);
   const types = Object.values(schema.getTypeMap()).filter(({ name }) => !name.startsWith('__'));
   const queries =
     types
@@ -122,7 +122,7 @@ test.each([
   ['layouts', 'topologies', 'Topologies'],
 ])('the query topologies gives way to the space %s with the singular %s', (name, singular, type) => {
   const spaces = declare({ [name]: { singular, fields } });
-  const schema = buildGatewaySchema(spaces, []);
+  const schema = buildGatewaySchema(spaces);
   const queries = schema.getQueryType()?.getFields() ?? {};
   expect([queries['topologies']?.type, queries['topologies_']?.type].map(String)).toEqual([
     type,

@@ -16,7 +16,7 @@ function listNames(declared: object, declaration: object): readonly string[] {
   const given = { name: 'send', place: 'a.ts:1', origin: new Error(), declaration, run: () => {} };
   const kind = parseTaskKind({ ...given, root: 'Task' }, { spaces });
   if (Array.isArray(kind)) throw new Error(kind.join());
-  const schema = buildGatewaySchema(spaces, [], [], { tasks: [kind] });
+  const schema = buildGatewaySchema(spaces, [], { tasks: [kind] });
   const roots = [schema.getQueryType(), schema.getMutationType()];
   const names = [schema.getTypeMap(), ...roots.map((type) => type?.getFields() ?? {})].flatMap(Object.keys);
   return names.filter((name) => /backgroundTask/i.test(name));

@@ -104,14 +104,6 @@ test('results are rows: as added, as changed, as removed', async () => {
   const { rows: changed } = await write(update(desks, paint), callWith('b'));
   expect(changed).toMatchObject([{ id: 7, officeRoomId: 1, colour: 'red' }]);
   expect((await write(remove(desks, 7), callWith('c'))).rows).toMatchObject([{ id: 7, colour: 'red' }]);
-  const steps = [8, 9].flatMap(
-    (room) => update(rooms, { id: room, changes: { room_title: `Room ${room}` }, expected: {} }).steps,
-  );
-  const { rows: all } = await write(
-    writeOf({ kind: 'resolver', name: 'number', args: {} }, rooms, steps),
-    callWith('d'),
-  );
-  expect(all).toMatchObject([{ roomTitle: 'Room 8' }, { roomTitle: 'Room 9' }]);
 });
 
 test('a repetition gets the first result and its bookmark; with the key of another request it is rejected', async () => {

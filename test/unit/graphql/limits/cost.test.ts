@@ -25,7 +25,7 @@ const spaces = declare({
     ],
   },
 });
-const schema = buildGatewaySchema(spaces, []);
+const schema = buildGatewaySchema(spaces);
 const measure = createCostEstimator(schema);
 
 function costOf(text: string, variables: Record<string, unknown> | null = null): number {

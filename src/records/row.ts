@@ -1,2 +1,0 @@
-/* The public import path of `Row`, for a project's custom resolvers. */
-export { Row } from './model/row.js';
