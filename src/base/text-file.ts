@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
+import { findMarkedEncoding } from './byte-order-marks.js';
 import { asError } from './errors.js';
 import { explainOpenFileLimit } from './open-files.js';
 
@@ -49,38 +50,24 @@ const messagesByErrorCode: Readonly<Record<string, string>> = {
 };
 
 /**
- * Decodes UTF-8 and UTF-16, with or without a byte order mark, which is removed. No other encoding can be detected from its bytes.
+ * Decodes a file by its byte order mark, which is removed, and else as UTF-8.
  * @throws TextFileError
  */
 export function decodeText(bytes: Buffer): string {
-  const encoding = detectEncoding(bytes);
+  const encoding = findMarkedEncoding(bytes) ?? 'utf-8';
   if (encoding === 'utf-8' && !isUtf8(bytes))
     throw new TextFileError(`${locateInvalidByte(bytes)} is not UTF-8: ${encodingAdvice}`);
   try {
     const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
-    // Binary data and UTF-32 can decode without an error, but then have NUL characters.
+    // Binary data, UTF-32, and UTF-16 without its mark can decode without an error, but then have NUL characters.
     if (!text.includes('\0')) return text;
   } catch {
     // Reported below.
   }
-  throw new TextFileError(`it is not a text file: ${encodingAdvice}`);
+  throw new TextFileError(`it is not a text file, or is UTF-16 without a byte order mark: ${encodingAdvice}`);
 }
 
 const encodingAdvice = 'save the file as UTF-8';
-
-function detectEncoding([firstByte, secondByte]: Buffer): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if (firstByte === undefined || secondByte === undefined) return 'utf-8';
-
-  // The byte order marks of UTF-16.
-  if (firstByte === 0xff && secondByte === 0xfe) return 'utf-16le';
-  if (firstByte === 0xfe && secondByte === 0xff) return 'utf-16be';
-
-  // Without a byte order mark, the text is assumed to begin with an ASCII character, as in YAML 1.2, section 5.2. In UTF-16, one of
-  // the two bytes of that character is zero.
-  if (firstByte !== 0 && secondByte === 0) return 'utf-16le';
-  if (firstByte === 0 && secondByte !== 0) return 'utf-16be';
-  return 'utf-8';
-}
 
 /** Returns the column and line of the first byte that is not valid UTF-8, for a message. */
 function locateInvalidByte(bytes: Buffer): string {

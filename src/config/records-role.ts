@@ -49,7 +49,9 @@ export function checkRecordsSettings(options: ConfigMap): readonly string[] {
   const settingsByRole = asObject(valueAt(options, 'roles_cfg'));
   if (settingsByRole[recordsRole] === undefined) return findMisspelledRoles(settingsByRole);
 
-  const unknownNames = Object.keys(getRecordsRoleSettings(options)).filter((name) => !settingNames.includes(name));
+  const unknownNames = Object.keys(getRecordsRoleSettings(options)).filter(
+    (name) => !settingNames.includes(name),
+  );
   const problems = [
     ...unknownNames.map((name) => `${name}: is unknown; use ${settingNames.join(', ')}`),
     ...checkRetention(getRecordsRoleSettings(options)),

@@ -1,10 +1,5 @@
 import type { GraphQLSchema } from 'graphql';
-import {
-  buildSchemaSync,
-  getMetadataStorage,
-  type BuildSchemaOptions,
-  type PubSub,
-} from 'type-graphql';
+import { buildSchemaSync, getMetadataStorage, type BuildSchemaOptions, type PubSub } from 'type-graphql';
 import { subgraphPermission } from '../auth/field-permissions.js';
 import { runAtOnce, runInSlices, type SlicedWork } from '../base/slices.js';
 import { printArchiveTypes } from '../leadership/archive.type.js';

@@ -4,10 +4,7 @@ import type { SlicedWork } from '../base/slices.js';
 import { listBuiltTypes, selectTypes } from '../records/api/deferred-types.js';
 import { recordOwnResolvers } from '../records/api/own-resolvers.js';
 import { addFieldAuthorization } from './authorization/field-authorization.js';
-import {
-  buildPermissionTable,
-  type FieldPermissions,
-} from './authorization/permission-table.js';
+import { buildPermissionTable, type FieldPermissions } from './authorization/permission-table.js';
 import { assembleGatewaySchema, type SchemaSource } from './build-schema.js';
 import { addCostMeter } from './limits/cost-meter.js';
 

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { brotliDecompress, gunzip, inflate, inflateRaw, type ZlibOptions } from 'node:zlib';
+import { brotliDecompress, gunzip, inflate, type ZlibOptions } from 'node:zlib';
 import type { FastifyBodyParser, FastifyInstance } from 'fastify';
-import { decodeRequestBody } from './decode-text.js';
+import { decodeMessage, findCharset } from './decode-text.js';
 import { HttpRequestError, createBadRequestError } from './operation-request.js';
 
 type Decompress = (
@@ -10,22 +10,10 @@ type Decompress = (
   done: (error: Error | null, result: Buffer) => void,
 ) => void;
 
-/** The low four bits of the first byte of a zlib header name the compression method; 8 is deflate (RFC 1950). */
-const zlibMethodMask = 0x0f;
-const zlibDeflateMethod = 8;
-
-/** Decompresses `deflate` with or without the zlib header, which some clients omit. */
-const inflateWithOptionalHeader: Decompress = (bytes, options, done) => {
-  const firstByte = bytes[0] ?? 0;
-  const hasZlibHeader = (firstByte & zlibMethodMask) === zlibDeflateMethod;
-  if (hasZlibHeader) inflate(bytes, options, done);
-  else inflateRaw(bytes, options, done);
-};
-
 const decompressorsByEncoding: ReadonlyMap<string, Decompress> = new Map<string, Decompress>([
   ['gzip', gunzip],
   ['x-gzip', gunzip],
-  ['deflate', inflateWithOptionalHeader],
+  ['deflate', inflate],
   ['br', brotliDecompress],
 ]);
 
@@ -60,7 +48,7 @@ function createBodyParser(app: FastifyInstance, maxBytes: number): FastifyBodyPa
     const encoding = request.headers['content-encoding'] ?? 'identity';
 
     function decodeAndParse(bytes: Buffer): void {
-      const decoded = decodeRequestBody(bytes, contentType);
+      const decoded = decodeMessage(bytes, findCharset(contentType));
       if (typeof decoded === 'string') {
         void parseJson(request, decoded, done);
         return;

@@ -31,8 +31,7 @@ const removedNames = [
 /** The names are recorded with Tarantool 3. Nodes of 2.6 do not report their health. */
 const healthNames = /^metric \w+_node_(sick|long_pauses|longest_\w+)\{|\.status\.health\./;
 
-const isPromised = (line: string): boolean =>
-  !removedNames.some((pattern) => pattern.test(line));
+const isPromised = (line: string): boolean => !removedNames.some((pattern) => pattern.test(line));
 
 describe.each(releases)('version %s', (version) => {
   let engine: string;

@@ -17,7 +17,7 @@ export const readingOptions: OptionDefinitions = {
   },
   '--encoding': {
     placeholder: 'name',
-    description: 'Such as utf-8 or windows-1252, if the encoding cannot be detected',
+    description: 'Such as windows-1252, for a file that is not UTF-8 and has no byte order mark',
   },
   '--delimiter': { placeholder: 'name', description: 'comma, semicolon, tab or pipe' },
   '--null': {

@@ -1,7 +1,7 @@
 import type { Writable } from 'node:stream';
 import type { RawData, WebSocket } from 'ws';
 import { isObject, parseJson } from '../../base/json.js';
-import { decodeUtf8 } from '../decode-text.js';
+import { decodeMessage } from '../decode-text.js';
 import { dropEmptyParameters } from '../operation-request.js';
 import { SocketWriteBatcher } from './socket-write-batcher.js';
 
@@ -43,8 +43,8 @@ export function createMessageSocket(
     if (socket.readyState !== socket.OPEN) return;
 
     // `ws` passes each message as one buffer. It validates only text messages, but some clients send JSON as binary.
-    const text = Buffer.isBuffer(data) ? decodeUtf8(data) : null;
-    if (text === null) socket.close(invalidDataCloseCode, 'Messages must be UTF-8');
+    const text = Buffer.isBuffer(data) ? decodeMessage(data) : null;
+    if (typeof text !== 'string') socket.close(invalidDataCloseCode, 'Messages must be UTF-8');
     else void handle(normalizeMessage(text)).catch(onError);
   }
 

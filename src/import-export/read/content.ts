@@ -40,7 +40,7 @@ export async function openContent(source: ByteSource, options: ContentOptions): 
   const dump = isKnownTable ? null : await detectSqlDump(source);
   if (dump !== null) throw createUnreadableError(null, describeSqlDump(dump));
 
-  const text = await openText(source, options.encoding, warnings);
+  const text = await openText(source, options.encoding);
   const start = await readStart(text);
   const isJson = options.format === 'jsonl' || jsonStart.test(start);
   if (isJson) return { kind: 'json', json: openJsonRecords(text, start), warnings };

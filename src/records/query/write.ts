@@ -294,8 +294,7 @@ export class KeyUnusedError extends Error {}
 export class TrialPassedError extends Error {}
 
 /** True if custom code has computed the steps, so that they can differ in a retry. */
-export const isComputed = (origin: WriteOrigin): origin is ComputedOrigin =>
-  origin.kind === 'operation';
+export const isComputed = (origin: WriteOrigin): origin is ComputedOrigin => origin.kind === 'operation';
 
 export const getReads = (write: Write): readonly PlacedRead[] => ('reads' in write ? write.reads : []);
 

@@ -131,8 +131,8 @@ test('new rows keep their time of the last update, also if they refer to a later
   expect(output).toContain('2002-01-01');
 });
 
-test('the command prints its guess and the changes by column, and takes each --ignore', async () => {
-  const file = Buffer.from('id,name,zip,note\n1,Gröba,1,x', 'latin1');
+test('the command prints the changes by column, and takes each --ignore', async () => {
+  const file = 'id,name,zip,note\n1,Gröba,1,x';
   const { output } = await importAs(
     'places.csv',
     file,
@@ -143,7 +143,6 @@ test('the command prints its guess and the changes by column, and takes each --i
     '--ignore',
     'note',
   );
-  expect(output).toContain('warning: The file is read as Windows-1252, so line 2 has "Gröba"');
   expect(output).toContain('"name" changes in 1 row, such as line 2: "Riesa" to "Gröba"\nChecked 1 row');
 });
 

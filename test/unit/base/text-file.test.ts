@@ -8,19 +8,18 @@ import { decodeText, explainSystemError, readTextFile } from '../../../src/base/
 const bigEndian = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16();
 
 describe('a text', () => {
-  test('is the same in every encoding that its bytes reveal', () => {
+  test('is the same in UTF-8, and in every encoding that a mark names', () => {
     const text = string({ unit: 'grapheme', maxLength: 20 })
       .map((rest) => `a${rest}`)
       .filter((given) => !given.includes('\0'));
     assert(
       property(text, (given) => {
-        const encodings = [Buffer.from(given), Buffer.from(given, 'utf16le'), bigEndian(given)];
         const marked = [
           Buffer.from(`\uFEFF${given}`),
           Buffer.from(`\uFEFF${given}`, 'utf16le'),
           bigEndian(`\uFEFF${given}`),
         ];
-        for (const bytes of [...encodings, ...marked]) expect(decodeText(bytes)).toBe(given);
+        for (const bytes of [Buffer.from(given), ...marked]) expect(decodeText(bytes)).toBe(given);
       }),
       { numRuns: 300 },
     );
@@ -33,6 +32,7 @@ describe('a text', () => {
       'column 8 of line 2 is not UTF-8: save the file as UTF-8',
     ],
     ['a cut character', Buffer.from('\u00E9').subarray(0, 1), 'column 1 of line 1 is not UTF-8'],
+    ['UTF-16 without a mark', Buffer.from('a: 1', 'utf16le'), 'UTF-16 without a byte order mark'],
     ['binary data', Buffer.from([0x61, 0x62, 0, 1]), 'it is not a text file'],
     ['a cut UTF-16 character', Buffer.from([0xff, 0xfe, 0x61]), 'it is not a text file'],
     ['UTF-32', Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]), 'it is not a text file'],

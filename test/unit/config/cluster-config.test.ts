@@ -101,7 +101,6 @@ describe('reading a cluster configuration', () => {
   test.each([
     ['UTF-8 with a byte order mark', 'utf-8', '\uFEFF'],
     ['UTF-16 with a byte order mark', 'utf-16le', '\uFEFF'],
-    ['UTF-16 without one', 'utf-16le', ''],
   ] as const)('accepts %s', async (_what, encoding, mark) => {
     const path = join(packageRoot, 'cluster/instances.enabled/employees/config.yaml');
     const copy = join(directory, 'copy.yaml');

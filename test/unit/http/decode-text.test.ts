@@ -1,6 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { decodeRequestBody } from '../../../src/http/decode-text.js';
+import { decodeMessage, findCharset } from '../../../src/http/decode-text.js';
+
+const decodeRequestBody = (bytes: Buffer, contentType: string) =>
+  decodeMessage(bytes, findCharset(contentType));
 
 const charsets = ['', 'utf-8', 'us-ascii', 'iso-8859-1', 'utf-16', 'utf-16le', 'shift_jis', 'klingon'];
 

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import { fromBufferPromise, type Entry, type ZipFile } from 'yauzl';
+import { findMarkedEncoding } from '../../../base/byte-order-marks.js';
 import { getErrorMessage } from '../../../base/errors.js';
-import { detectUtf16 } from '../encoding.js';
 import { createUnreadableError, maxFileBytes, quoteExcerpt, type ByteSource } from '../row-file.js';
 
 /** A workbook has a few parts for each sheet, and one for each picture. */
@@ -77,7 +77,7 @@ export class Archive {
     const chunks: AsyncIterable<Buffer> = await this.#zip.openReadStreamPromise(entry);
     let checksum = 0;
     for await (const chunk of chunks) {
-      decoder ??= new TextDecoder(detectUtf16(chunk.toString('latin1', 0, 6)) ?? 'utf-8', { fatal: true });
+      decoder ??= new TextDecoder(findMarkedEncoding(chunk) ?? 'utf-8', { fatal: true });
       checksum = crc32(chunk, checksum);
       // A part that is not compressed arrives in large pieces, which would occupy the event loop for long.
       for (let start = 0; start < chunk.length; start += maxChunkBytes)

@@ -29,8 +29,7 @@ describe('a body', () => {
     ['Latin-1, quoted', latin1, '; charset="ISO-8859-1"'],
     ['Windows-1252', latin1, ';charset=windows-1252'],
     ['UTF-16', utf16, '; charset=utf-16le'],
-    ['UTF-16 in the other byte order', utf16be, '; charset=utf-16'],
-    ['UTF-16 with a byte order mark alone', Buffer.from(`\uFEFF${body}`, 'utf16le'), ''],
+    ['UTF-16 in the other byte order', utf16be, '; charset=utf-16be'],
   ])('in %s is decoded', async (_, bytes, parameter) => {
     const response = await post(bytes, `application/json${parameter}`);
     expect(await response.json()).toEqual({ data: { updateEmployee: { employee: { name: 'Zoë' } } } });

@@ -104,6 +104,7 @@ test('an import asks what is ambiguous, lists errors by line and column, and upd
   const text =
     'Prices\n\nTitle;Price;Due;Remark\nLamp;13,5;03/04/2025;x\nStühle;40;;\nSofa;cheap;;\nDesk;200;;\n';
   await chooseFile(page, 'tools.csv', Buffer.from(text, 'latin1'));
+  await dialog(page).getByLabel('Encoding').selectOption('windows-1252');
   await dialog(page).getByLabel('Field for Remark').selectOption({ label: 'Skip' });
   await dialog(page).getByLabel('Order in dates').waitFor();
   await savePicture(page, 'question');
@@ -232,14 +233,11 @@ test('only the user says whether a first line of words is a header', async () =>
   await dialog(page).locator('input:indeterminate').waitFor();
 });
 
-test('a guessed encoding and NULL can be corrected, and a lost zero is a question', async () => {
+test('an encoding and a lost zero are questions, and a guessed NULL can be corrected', async () => {
   const page = await visit('#space=towns');
   const buffer = Buffer.from('id,name,zip,note\n1,W\xEAgry,1581,NULL\n', 'latin1');
   await chooseFile(page, 'towns.csv', buffer);
-  await untilText(
-    page,
-    'The file is read as Windows-1252, so line 2 has "Wêgry". If that is wrong, choose above',
-  );
+  await untilText(page, 'The text is not UTF-8');
   await savePicture(page, 'warning');
   await dialog(page).getByLabel('Encoding').selectOption('windows-1250');
   await dialog(page).getByLabel('Cells without a value').selectOption({ label: 'Only empty cells' });

@@ -22,9 +22,7 @@ describe.each([1, 65_536])('in chunks of %i bytes', (chunkSize) => {
     ['a byte order mark and CRLF', `\uFEFF${plain.replaceAll('\n', '\r\n')}`],
     ['CR', plain.replaceAll('\n', '\r')],
     ['UTF-16', utf16(`\uFEFF${plain}`)],
-    ['UTF-16 without a mark', utf16(plain)],
     ['big-endian UTF-16', utf16(`\uFEFF${plain}`).swap16()],
-    ['Windows-1252', Buffer.from(plain.replace('€', '\x80'), 'latin1')],
     ['semicolons and sep=', 'sep=;\nid;fullName;price\n1;Zoë, €;1,5\n2;;2'],
     ['tabs', 'id\tfullName\tprice\n1\tZoë, €\t1.5\n2\t\t2'],
     ['a title and empty rows', 'Price, by name;;\n\n;;\nid;fullName;price\n;;\n1;Zoë, €;1,5\n \n2;;2\n\n'],
@@ -41,6 +39,17 @@ describe.each([1, 65_536])('in chunks of %i bytes', (chunkSize) => {
     });
   });
 
+  test.each([
+    ['windows-1252', Buffer.from(plain.replace('€', '\x80'), 'latin1')],
+    ['utf-16le', utf16(plain)],
+  ] as const)('a file in %s without a mark needs its encoding', async (encoding, content) => {
+    const { problems } = await read(space, content, { chunkSize });
+    expect(problems).toMatchObject([
+      { question: { option: 'encoding', choices: expect.arrayContaining([encoding]) } },
+    ]);
+    expect((await read(space, content, { chunkSize, encoding })).values[0]).toEqual([1, 'Zoë, €', '1.5']);
+  });
+
   test('lines are counted as in an editor', async () => {
     const { lines, messages } = await read(space, 'Title\r\nid,fullName\r\n1,"a\r\nb\nc"\r\n\r\nx,5" disk', {
       chunkSize,
@@ -49,12 +58,12 @@ describe.each([1, 65_536])('in chunks of %i bytes', (chunkSize) => {
     expect(messages).toEqual(['7 id: "x" must be a whole number, without words or units']);
   });
 
-  test('mixed encodings are a question that names both lines', async () => {
+  test('a file that is not UTF-8 is a question that names its first such line', async () => {
     const mixed = Buffer.concat([Buffer.from('fullName\r\nZoë\r\n'), Buffer.from('Zoë', 'latin1')]);
     expect((await read(space, mixed, { chunkSize })).problems).toMatchObject([
       {
         line: 3,
-        message: expect.stringContaining('not UTF-8, but line 2 is'),
+        message: expect.stringContaining('name its encoding with --encoding'),
         question: { option: 'encoding' },
       },
     ]);
@@ -81,10 +90,7 @@ test.each<[string | Buffer, string]>([
   ['id,fullName\n1,"a\n2,"b"', '2 null: A quote does not end with its cell'],
   ['id\n1\n#INCOMPLETE NO_LEADER: x\n', '3 null: The export that wrote this file has failed here'],
   [Buffer.from('\xEF\xBB\xBFfullName\nZo\xEB\n', 'latin1'), '2 null: The text is not valid UTF-8'],
-  [
-    Buffer.from('fullName\n\xCC\xEE\xF1\xEA\xE2\xE0', 'latin1'),
-    '2 null: The text is neither UTF-8 nor Windows-1252',
-  ],
+  [Buffer.from('fullName\n\xCC\xEE\xF1\xEA\xE2\xE0', 'latin1'), '2 null: The text is not UTF-8'],
 ])('%j is refused with its line and the fix', async (content, message) => {
   expect((await read(space, content)).messages).toEqual([expect.stringContaining(message)]);
 });

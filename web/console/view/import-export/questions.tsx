@@ -51,7 +51,6 @@ const choiceLabels: Readonly<Record<string, string>> = {
 
 /** The choices of the options that the gateway can guess. It reports a guess in a warning, which lists no choices. */
 const choicesByGuessableOption: Readonly<Record<string, readonly string[]>> = {
-  encoding: ['windows-1252', 'windows-1250', 'windows-1251', 'macintosh'],
   escapes: ['backslash', 'none'],
   null: ['NULL', '\\N', 'null', emptyAnswer],
 };
@@ -98,7 +97,7 @@ export function ImportQuestions({ problems, warnings, answers, hasMappingForm, o
 
 /**
  * Returns the options that the gateway has guessed. Warnings are plain strings, so a guess is recognized by its advice on how to override
- * it, such as `the parameter encoding`. That wording comes from src/import-export/import/options.ts.
+ * it, such as `the parameter escapes`. That wording comes from src/import-export/import/options.ts.
  */
 function findGuessedOptions(warnings: readonly string[]): readonly string[] {
   return Object.keys(choicesByGuessableOption).filter((option) =>
