@@ -7,8 +7,11 @@ interface DecodingFailure {
 /** Captures the value of `; charset=utf-8` in a content type, with or without quotes. */
 const charsetParameter = /;\s*charset\s*=\s*"?([^\s;"]+)/i;
 
-export const findCharset = (contentType: string): string | undefined =>
-  charsetParameter.exec(contentType)?.[1];
+export function findCharset(contentType: string): string | undefined {
+  const charset = charsetParameter.exec(contentType)?.[1];
+  // TextDecoder reads ASCII as windows-1252, which would garble the UTF-8 that some clients send under that name.
+  return /^(us-)?ascii$/i.test(charset ?? '') ? 'utf-8' : charset;
+}
 
 /** Decodes the message of a client. Invalid bytes are a failure and are never replaced, because the text would be stored garbled. */
 export function decodeMessage(bytes: Buffer, charset = 'utf-8'): string | DecodingFailure {
