@@ -59,11 +59,14 @@ end
 -- {event -> trigger}, on Tarantool 3.
 local events = {}
 local is_suspended = false
+-- No replicated transaction has a higher id. Infinite while the triggers are not set.
+local last_replicated = math.huge
 
 -- A follower cannot write before an election, and calling the triggers would slow down its replication.
 local function suspend_on_follower()
     if box.cfg.election_mode ~= 'off' and box.info.election.state == 'follower' then
         is_suspended = true
+        last_replicated = math.huge
         for event in pairs(events) do
             trigger.del(event, TRIGGER_NAME)
         end
@@ -125,6 +128,11 @@ end
 
 local function before_commit(statements)
     local id = transaction_id()
+    if is_replicated() then
+        last_replicated = id
+    elseif last_replicated == math.huge then
+        last_replicated = id - 1
+    end
     if log_order.is_read_view_opening() and not is_replicated() then
         keep_behind_read_view(id, statements)
     end
@@ -206,6 +214,9 @@ return {
     set_indexer = setter_of(indexers),
     set_mirror = setter_of(mirrors),
     transaction_id = transaction_id,
+    is_replicated = is_replicated,
+    -- True if a transaction that waits for its commit is certain to come from this node.
+    is_known_as_own = function(id) return id > last_replicated end,
     -- For a new leader, in case an on_election trigger of the application has failed before ours.
     resume = resume,
     count = function() return statement_count end,

@@ -3,13 +3,14 @@
 --
 -- A change must be in the journal before another fiber can see it. When that is depends on the engine:
 --
---   memtx with MVCC     at the commit. Its trigger also runs for a transaction that has begun before the trigger was set
+--   memtx with MVCC     at the commit: changes/commits.lua
 --   memtx without MVCC  at the statement. A change that is rolled back stays in the journal: its former row is still the right one
 --   vinyl               between the two: changes/vinyl_statements.lua
+local commits = require('records.changes.commits')
 local statement_triggers = require('records.changes.statement_triggers')
 local tuple_fields = require('records.values.tuple_fields')
 local vinyl_statements = require('records.changes.vinyl_statements')
-local has_events, trigger = pcall(require, 'trigger')
+local has_events = pcall(require, 'trigger')
 
 local journals = {}
 
@@ -22,11 +23,11 @@ local journals = {}
 ---@field space table
 ---@field last JournalItem
 ---@field bytes number The memory of all changes since the journal was begun.
----@field is_by_statements boolean True for memtx without MVCC.
+---@field stop fun(space_id: integer)? Removes the triggers that only this journal needs.
 
 ---@class JournalListener
 ---@field on_growth fun(bytes: integer)
----@field on_gap fun() Called if a change could not be recorded.
+---@field on_gap fun(journal: Journal?) Called if a change could not be recorded. Without a journal, any of them can lack it.
 
 -- Estimated memory of a change in Lua, not counting its rows.
 local CHANGE_BYTES = 320
@@ -35,7 +36,6 @@ local CHANGE_BYTES = 320
 local open_journals = {}
 ---@type JournalListener
 local listener
-local has_commit_trigger = false
 
 --- Returns the memory that a change keeps from being freed.
 ---@param change JournalItem
@@ -77,17 +77,11 @@ local function append_vinyl_statement(space_id, previous, row)
     append_statement(space_id, previous, row)
 end
 
-local function append_transaction(statements)
-    for _, previous, row, space_id in statements() do
-        if open_journals[space_id] ~= nil and not vinyl_statements.is_observed(space_id) then
-            append(space_id, previous, row)
-        end
-    end
-end
-
-local function on_commit(statements)
-    run_for_writer(append_transaction, statements)
-end
+---@type CommitObserver
+local COMMIT_OBSERVER = {
+    on_change = append,
+    on_gap = function(space_id) listener.on_gap(open_journals[space_id]) end,
+}
 
 --- Must be called before the first journal is opened.
 ---@param given JournalListener
@@ -105,15 +99,15 @@ end
 
 ---@return Journal
 local function begin(space)
-    local is_memtx = space.engine ~= 'vinyl'
-    local has_mvcc = has_events and box.cfg.memtx_use_mvcc_engine
-    local journal = {space = space, last = {}, bytes = 0, is_by_statements = is_memtx and not has_mvcc}
-    if journal.is_by_statements then
+    local journal = {space = space, last = {}, bytes = 0}
+    if space.engine == 'vinyl' then
+        return journal
+    elseif has_events and box.cfg.memtx_use_mvcc_engine then
+        commits.observe(space.id, COMMIT_OBSERVER)
+        journal.stop = commits.forget
+    else
         statement_triggers.set(space.id, append_statement)
-    elseif is_memtx and not has_commit_trigger then
-        -- Not the events of single spaces: see catalog/triggers.lua.
-        trigger.set('box.on_commit', statement_triggers.NAME, on_commit)
-        has_commit_trigger = true
+        journal.stop = statement_triggers.remove
     end
     return journal
 end
@@ -140,14 +134,10 @@ function journals.keep_only(is_needed)
     for space_id, journal in pairs(open_journals) do
         if not is_needed[journal] then
             open_journals[space_id] = nil
-            if journal.is_by_statements then
-                statement_triggers.remove(space_id)
+            if journal.stop ~= nil then
+                journal.stop(space_id)
             end
         end
-    end
-    if has_commit_trigger and next(open_journals) == nil then
-        trigger.del('box.on_commit', statement_triggers.NAME)
-        has_commit_trigger = false
     end
 end
 

@@ -62,11 +62,23 @@ local function note_committed(statements)
     end
 end
 
+-- A replicated transaction has no savepoints, and the statements of its commit cannot be read: changes/commits.lua.
+local function note_replicated(id)
+    for _, statement in ipairs(statements_by_transaction[id]) do
+        statement.busy_rows[statement.key].committed = statement.row
+    end
+end
+
 local function begin_transaction(id)
     statements_by_transaction[id] = {}
+    local is_replicated = triggers.is_replicated()
     box.on_commit(function(statements)
         -- An error in this trigger would end the process.
-        pcall(note_committed, statements)
+        if is_replicated then
+            pcall(note_replicated, id)
+        else
+            pcall(note_committed, statements)
+        end
         forget_transaction(id)
     end)
     box.on_rollback(function() forget_transaction(id) end)
@@ -101,11 +113,6 @@ function vinyl_statements.observe(space, on_statement)
             on_statement(space_id, previous, row)
         end
     end)
-end
-
----@param space_id integer
-function vinyl_statements.is_observed(space_id)
-    return observed[space_id] ~= nil and observed[space_id].space == box.space[space_id]
 end
 
 --- Returns the uncommitted statements on a space, as changes of its committed rows.

@@ -118,13 +118,16 @@ local function note_growth(bytes)
     end
 end
 
-local function drop_all()
+---@param journal Journal? Nil for all journals.
+local function drop_readers(journal)
     for moment in pairs(kept) do
-        drop(moment, INTERRUPTED)
+        if journal == nil or moment.views[journal.space.id] ~= nil then
+            drop(moment, INTERRUPTED)
+        end
     end
 end
 
-journals.set_listener({on_growth = note_growth, on_gap = drop_all})
+journals.set_listener({on_growth = note_growth, on_gap = drop_readers})
 
 ---@param moment Moment
 local function close_if_unused(moment)
