@@ -86,7 +86,11 @@ export const exemptions: readonly Exemption[] = [
     reason: 'A file just below the limit takes minutes',
     test: ['long/import-export/import-too-many-rows.test.ts', 'by the command'],
   },
-  { stated: 'files of a folder', reason: isCommand },
+  {
+    stated: 'files of a folder',
+    reason: isCommand,
+    test: ['unit/import-export/folder-limit.test.ts', 'a folder can have 500 files'],
+  },
   { stated: 'rows of one batch', reason: isNoRefusal },
   {
     stated: 'an exported workbook',
@@ -94,7 +98,11 @@ export const exemptions: readonly Exemption[] = [
     reason: 'A workbook just below the limit takes minutes',
     test: ['unit/import-export/read/workbook.test.ts', 'an export with more rows than a sheet holds'],
   },
-  { stated: 'requests in flight from a gateway', reason: isQueue },
+  {
+    stated: 'requests in flight from a gateway',
+    reason: isQueue,
+    test: ['unit/replicaset/requests/router.test.ts', 'gets 10,000 requests'],
+  },
   {
     stated: 'writes in flight',
     reason: isQueue,

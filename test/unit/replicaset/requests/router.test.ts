@@ -88,6 +88,14 @@ function failing(name: string, code: NodeErrorCode, times = Infinity): number[] 
   return calledAt;
 }
 
+it('a node that does not answer gets 10,000 requests, and the others are refused at once', async () => {
+  await cluster.start(...aLeads);
+  const endings = Array.from({ length: 20_000 }, () => read());
+  await pass(0);
+  expect(cluster.node('a').calls).toHaveLength(10_000);
+  expect(endings.filter(({ error }) => error instanceof OverloadedError)).toHaveLength(10_000);
+}, 60_000);
+
 describe('of 300 simultaneous writes', () => {
   let endings: Ending[];
   beforeEach(async () => {
