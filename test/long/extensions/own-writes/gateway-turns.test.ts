@@ -60,7 +60,10 @@ describe('two gateways that contend for a row', alsoOnTarantool2, () => {
       while (!ending.signal.aborted) results.push(await runScript(busy, countSale(id, salePauseMs)));
     }
     const selling = Promise.all(Array.from({ length: 8 }, keepSelling));
-    await waitFor('the busy gateway has a queue', () => results.length > earlierSales);
+    while (results.length <= earlierSales) {
+      const saleCount = results.length;
+      await waitFor('the busy gateway sells', () => results.length > saleCount);
+    }
 
     results.push(await runScript(other, createScript(id)));
     ending.abort();
