@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { writeOperations } from '../../../tools/testkit/private-config.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { run } from '../../support/adopted.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
@@ -188,7 +189,8 @@ test('a full kind reports at once that the log has no memory for the changes of 
   await waitFor('the gap is reported', async () =>
     (await readFailures('onNote')).includes('log lacks changes'),
   );
-  await lua(`box.atomic(require('records.tasks.followers').skip, {kind = 'onNote'})`);
+  const environment = { CLUSTER_CONFIG: cluster().definition.path };
+  expect(await run(['tasks', 'skip', '--kind', 'onNote'], environment)).toMatchObject({ code: 0 });
   gate.resolve();
 });
 
