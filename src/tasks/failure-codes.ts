@@ -50,7 +50,7 @@ export const taskFailureCodes = {
     remedy: 'Finish the release, or cancel the task.',
   },
   CHANGES_MISSED: {
-    cause: 'Some changes [got no task](tasks.md#a-task-for-each-change).',
+    cause: 'Some changes [got no task](tasks.md#a-task-that-falls-behind).',
     remedy: 'Bring the receiver up to date from a list of the rows, and cancel this task.',
   },
   CHAIN_TOO_LONG: {

@@ -10,7 +10,7 @@ import { parseSortKey, type RowSortKey, type Order } from './order.js';
  * Unlike an offset, it stays valid when rows are added or removed, including its own row.
  */
 
-/** Precedes each stamp: those of enum-stamps.ts, and then that of the collations. Base64 ends at this character, so a gateway of version 0.8.0 reads the cursor without them. */
+/** Precedes each stamp: those of enum-stamps.ts, and then that of the collations. Decoding Base64 stops at this character. */
 const stampSeparator = '=';
 
 /** The list that a cursor belongs to, in either direction. */

@@ -128,17 +128,18 @@ end
 
 local function before_commit(statements)
     local id = transaction_id()
-    if is_replicated() then
+    local is_from_peer = is_replicated()
+    if is_from_peer then
         last_replicated = id
     elseif last_replicated == math.huge then
         last_replicated = id - 1
     end
-    if log_order.is_read_view_opening() and not is_replicated() then
+    if log_order.is_read_view_opening() and not is_from_peer then
         keep_behind_read_view(id, statements)
     end
     if id == skipped or id == observed_at_once or (id == hidden and next(indexers) == nil and next(mirrors) == nil) then
         return
-    elseif is_replicated() then
+    elseif is_from_peer then
         return suspend_on_follower()
     end
     for _, previous, row, space_id in statements() do

@@ -37,14 +37,16 @@ end
 
 ---@param query Query
 local function continues_list(query)
-    return query.kind == 'page' and query.moment ~= nil and query.after ~= nil and query.each == nil and query.offset == nil
+    local is_single_list = query.kind == 'page' and query.each == nil
+    local follows_cursor = query.after ~= nil and query.offset == nil
+    return is_single_list and follows_cursor and query.moment ~= nil
 end
 
 -- Returns the last run of its list that begins at or before the cursor of a query, or nil.
 ---@param query Query
 ---@return SortedRun?
 local function find_run(query)
-    if not continues_list(query) then
+    if not continues_list(query) or next(query.moment.sorted_runs) == nil then
         return nil
     end
     local list = identify_list(query)
