@@ -331,6 +331,9 @@ test('a rebuild shows its progress, and the next save cancels it', needs('Tarant
   await saveConfig(place, original);
 
   await launched.waitForOutput(/The rebuild is canceled[^]*Reloaded/);
-  for (const output of await onAllNodes(`box.space['records.rebuild'] == nil`))
-    expect(output).toContain('true');
+  // The leader drops the copy in its next pass over the schema, and the followers replicate that.
+  await waitFor('all nodes have dropped the copy', async () => {
+    const outputs = await onAllNodes(`box.space['records.rebuild'] == nil`);
+    return outputs.every((output) => output.includes('true'));
+  });
 });
