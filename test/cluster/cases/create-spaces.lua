@@ -61,7 +61,7 @@ local function build_tuple(fields, row)
     return ffi.cast('box_tuple_t &', tuple)
 end
 
--- Returns the fields of a unique key with a condition, followed by those of the condition. The cases declare pinned fields first.
+-- Returns the fields of a unique key with a condition, followed by those of the condition. The cases declare fixed fields first.
 local function list_columns(declared, key)
     local columns = table.copy(key.fields)
     local condition = require('json').encode(key.where)

@@ -5,8 +5,11 @@
 -- writes cannot both pass: in memtx, a write sees all earlier writes, even unconfirmed ones, and no other write commits before it ends
 -- (storage/long_writes.lua). Vinyl aborts a transaction if another writes into a range that it has read.
 --
--- The search goes straight to the value of each pinned column. Among the rows that remain, it tests one row for each combination of
--- values in the other columns, because the condition reads only columns.
+-- The index has three groups of columns. For `fields: [email]` with `where: {deleted_at: {is_null: true}, rank: {gt: 0}}`, they are:
+--
+--   key      email        The search looks up the values of the written row.
+--   fixed    deleted_at   The condition allows only one value, which the search looks up. So it never reads the deleted rows.
+--   other    rank         The search tests one row for each distinct value: rows with equal columns all match, or none does.
 local binary = require('records.values.binary')
 local checks = require('records.constraints.checks')
 local conditions = require('records.read.conditions')
@@ -21,8 +24,8 @@ local conditional_keys = {}
 ---@field handle table The index of Tarantool.
 ---@field equal string Its iterator type for equal keys.
 ---@field matches fun(row: table): boolean
----@field pinned_values table<integer, any[]> By the position of a pinned column: the stored values that can match.
----@field by_prefix table The key_def of the fields of the key and the pinned columns.
+---@field fixed_values table<integer, any[]> By the position of a fixed column in the index: the stored values that can match.
+---@field by_prefix table The key_def of the key columns and the fixed columns.
 ---@field by_columns table The key_def of all columns.
 
 --- Returns the test whether a row matches the condition. Unlike in a check, "unknown" does not pass. Raises an error if it is invalid.
@@ -36,9 +39,10 @@ function conditional_keys.compile_condition(space, key)
     return function(row) return test(row) == true end
 end
 
--- Returns the values under which a part of an index can have the rows that pass a pin.
-local function list_pinned_values(space, field, pin, part)
-    local compiled = conditions.compile(space, field, pin)
+-- Returns the forms in which a part of an index can store the one value that `test` allows: the value itself, null, or both.
+---@param test FixingTest
+local function list_stored_values(space, field, test, part)
+    local compiled = conditions.compile(space, field, test)
     local found = {}
     for _, value in pairs(compiled.bounds.values) do
         -- An index refuses a value that it cannot have, such as -1 in an unsigned part.
@@ -57,17 +61,17 @@ end
 ---@param key ConditionalKey
 ---@return KeySearch
 local function new_search(space, key, handle, matches)
-    local pinned_values = {}
-    for i, pin in ipairs(key.pins) do
+    local fixed_values = {}
+    for i, test in ipairs(key.fixing_tests) do
         local position = #key.fields + i
-        pinned_values[position] = list_pinned_values(space, key.columns[position], pin, handle.parts[position])
+        fixed_values[position] = list_stored_values(space, key.columns[position], test, handle.parts[position])
     end
     return {
         handle = handle,
         equal = indexes.equal_of(handle),
         matches = matches,
-        pinned_values = pinned_values,
-        by_prefix = indexes.definition_of(handle, #key.fields + #key.pins),
+        fixed_values = fixed_values,
+        by_prefix = indexes.definition_of(handle, #key.fields + #key.fixing_tests),
         by_columns = indexes.definition_of(handle, #key.columns),
     }
 end
@@ -98,9 +102,9 @@ local function select_first(search, index_key, iterator)
     return indexes.select(search.handle, index_key, {iterator = iterator, limit = 1})[1]
 end
 
--- Searches the rows that begin with `prefix`, which has values for the fields of the key and for all pinned columns.
+-- Searches the rows that begin with `prefix`, which has values for the key columns and the fixed columns.
 ---@param search KeySearch
-local function search_groups(search, prefix, is_ignored)
+local function search_other_columns(search, prefix, is_ignored)
     local row = select_first(search, prefix, 'GE')
     while row ~= nil and search.by_prefix:compare_with_key(row, prefix) == 0 do
         local group = search.by_columns:extract_key(row)
@@ -119,16 +123,16 @@ end
 
 --- Returns a stored row that matches the condition and begins with these values in the index, or nil.
 ---@param search KeySearch
----@param values any[] The values of the fields of the key. The recursion appends those of the pinned columns.
+---@param values any[] The values of the key columns. Each level of the recursion appends the value of one fixed column.
 ---@param is_ignored fun(row: table): boolean True for a row that is no duplicate, such as the written row itself.
 function conditional_keys.find_row(search, values, is_ignored)
     local prefix = binary.pack(values)
     if select_first(search, prefix, search.equal) == nil then
         return nil
     end
-    local next_values = search.pinned_values[#values + 1]
+    local next_values = search.fixed_values[#values + 1]
     if next_values == nil then
-        return search_groups(search, prefix, is_ignored)
+        return search_other_columns(search, prefix, is_ignored)
     end
     for _, value in ipairs(next_values) do
         local longer = {unpack(values)}

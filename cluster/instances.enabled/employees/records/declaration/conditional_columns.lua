@@ -1,18 +1,22 @@
 -- Chooses the columns of the index for a unique key with a condition (constraints/conditional_keys.lua), from its `where` in config.yaml.
 -- Only the gateway explains mistakes in a condition (src/records/declaration/declared-conditional-keys.ts), so they are skipped here.
 local digest = require('digest')
+local encode_canonically = require('records.values.canonical_encoding')
 local entries = require('records.declaration.entries')
 
 local conditional_columns = {}
+
+--- The test by which a condition allows only one value in a field.
+---@alias FixingTest {eq: any}|{is_null: true}
 
 --- One entry of `unique` that has `where`. A bound or served space has copies with its own fields.
 ---@class ConditionalKey
 ---@field name string Its place in config.yaml, such as `unique[0]`.
 ---@field where table The condition, as config.yaml has it.
 ---@field fields table[] The fields whose values must be unique.
----@field columns table[] `fields`, then the pinned fields of the condition, then its other fields.
+---@field columns table[] `fields`, then the fields that the condition fixes to one value, then its other fields.
 ---@field column_names string[] The names by which `where` refers to the columns.
----@field pins table[] For each pinned column, the one test that allows a single value: {eq = value} or {is_null = true}.
+---@field fixing_tests FixingTest[] One for each fixed column.
 ---@field signature string Changes with everything in config.yaml that decides which stored rows violate the key.
 ---@field is_newer boolean? True if only a newer declaration than that of the gateway has the key: catalog/catalog.lua.
 
@@ -36,8 +40,8 @@ local function collect_names(filter, names)
     end
 end
 
--- Returns the test by which a filter allows only one value in a field, or nil.
-local function find_pin(filter, field)
+---@return FixingTest?
+local function find_fixing_test(filter, field)
     local tests = entries.table_of(entries.table_of(filter)[field.name])
     if tests.is_null == true or tests.isNull == true then
         return {is_null = true}
@@ -47,25 +51,12 @@ local function find_pin(filter, field)
         return {eq = tests.eq}
     end
     for _, part in ipairs(entries.table_of(entries.table_of(filter)['and'])) do
-        local pin = find_pin(part, field)
-        if pin ~= nil then
-            return pin
+        local test = find_fixing_test(part, field)
+        if test ~= nil then
+            return test
         end
     end
     return nil
-end
-
--- Returns a text for a YAML value that does not depend on the order of keys.
-local function encode(value)
-    if type(value) ~= 'table' then
-        return ('%q'):format(tostring(value))
-    end
-    local parts = {}
-    for key, item in pairs(value) do
-        table.insert(parts, encode(key) .. encode(item))
-    end
-    table.sort(parts)
-    return '{' .. table.concat(parts) .. '}'
 end
 
 ---@param key ConditionalKey
@@ -74,7 +65,7 @@ local function compute_signature(key)
     for i, field in ipairs(key.columns) do
         columns[i] = {field.name, field.type_name, field.collation, field.is_lowercase, field.is_nullable, field.given_default}
     end
-    return digest.sha1_hex(encode({#key.fields, columns, key.where}))
+    return digest.sha1_hex(encode_canonically({#key.fields, columns, key.where}))
 end
 
 --- Returns the key for an entry of `unique`.
@@ -82,24 +73,24 @@ end
 ---@param space_fields table[] All declared fields of the space.
 ---@return ConditionalKey
 function conditional_columns.new_key(given, space_fields)
-    local key = {name = given.name, where = given.where, fields = given.fields, columns = table.copy(given.fields), pins = {}}
+    local key = {name = given.name, where = given.where, fields = given.fields, columns = table.copy(given.fields), fixing_tests = {}}
     local is_tested = {}
     collect_names(given.where, is_tested)
     for _, field in ipairs(given.fields) do
         is_tested[field.name] = nil
     end
 
-    local unpinned = {}
+    local other_columns = {}
     for _, field in ipairs(space_fields) do
-        local pin = is_tested[field.name] and find_pin(given.where, field)
-        if pin then
+        local fixing_test = is_tested[field.name] and find_fixing_test(given.where, field)
+        if fixing_test then
             table.insert(key.columns, field)
-            table.insert(key.pins, pin)
+            table.insert(key.fixing_tests, fixing_test)
         elseif is_tested[field.name] then
-            table.insert(unpinned, field)
+            table.insert(other_columns, field)
         end
     end
-    table.move(unpinned, 1, #unpinned, #key.columns + 1, key.columns)
+    table.move(other_columns, 1, #other_columns, #key.columns + 1, key.columns)
 
     key.column_names = {}
     for i, field in ipairs(key.columns) do
