@@ -5,8 +5,8 @@ import {
   type Reference,
   type TypePolicies,
 } from '@apollo/client';
-import type { LiveQueries } from './live-queries.js';
-import { PageMerger } from './page-merger.js';
+import { hasLiveResults, type LiveQueries } from './live-queries.js';
+import { createPagePolicies, pageTypes } from './page-merger.js';
 import { dataIdFromObject, exemptVersions, noteVersions } from './versions.js';
 
 /**
@@ -17,7 +17,6 @@ import { dataIdFromObject, exemptVersions, noteVersions } from './versions.js';
  */
 export class GatewayCache extends InMemoryCache {
   private readonly liveQueries: LiveQueries;
-  private readonly pageMerger: PageMerger;
   /** Null unless writes are discarded. */
   private discardedCount: number | null = null;
   /**
@@ -27,14 +26,13 @@ export class GatewayCache extends InMemoryCache {
   private isAfterLiveResult = false;
 
   constructor(typePolicies: TypePolicies, liveQueries: LiveQueries) {
-    const pageMerger = new PageMerger();
+    const pagePolicies = createPagePolicies(() => this.isAfterLiveResult);
     super({
       dataIdFromObject,
-      possibleTypes: pageMerger.possibleTypes,
-      typePolicies: { ...pageMerger.typePolicies, ...exemptVersions(typePolicies) },
+      possibleTypes: pageTypes,
+      typePolicies: { ...pagePolicies, ...exemptVersions(typePolicies) },
     });
     this.liveQueries = liveQueries;
-    this.pageMerger = pageMerger;
   }
 
   /** Runs `work`, and discards what it writes synchronously. Returns true if there was such a write. */
@@ -56,8 +54,7 @@ export class GatewayCache extends InMemoryCache {
       return undefined;
     }
     noteVersions(options.query, options.result);
-    this.pageMerger.noteWriter(options.query);
-    this.isAfterLiveResult = this.pageMerger.isWriterLive;
+    this.isAfterLiveResult = hasLiveResults(options.query);
     if (this.isAfterLiveResult) queueMicrotask(() => (this.isAfterLiveResult = false));
     return super.write(options);
   }

@@ -1,6 +1,6 @@
 import { ApolloLink, type ObservableQuery } from '@apollo/client';
-import { getMainDefinition } from '@apollo/client/utilities';
-import type { DocumentNode } from 'graphql';
+import { getMainDefinition, isSubscriptionOperation } from '@apollo/client/utilities';
+import { type DocumentNode, Kind } from 'graphql';
 import { Observable, of, type Subscription } from 'rxjs';
 import { OverwriteCheck } from './overwrites.js';
 import { identify, refetch } from './watchers.js';
@@ -11,6 +11,14 @@ const unusedCheckMs = 1_000;
 /** True for a query with `@live`. */
 export function isLiveQuery(document: DocumentNode): boolean {
   return getMainDefinition(document).directives?.some(({ name }) => name.value === 'live') === true;
+}
+
+/** True for both forms of a live query: the query with `@live`, and the subscription to `live`. */
+export function hasLiveResults(document: DocumentNode): boolean {
+  if (!isSubscriptionOperation(document)) return isLiveQuery(document);
+  return getMainDefinition(document).selectionSet.selections.some(
+    (each) => each.kind === Kind.FIELD && each.name.value === 'live',
+  );
 }
 
 /** The open live queries of one `ApolloClient`. `GatewayCache` explains why no member has a `#`. */
