@@ -46,10 +46,6 @@ export interface Identity {
   readonly expiresAt: number | null;
 }
 
-/** True if two identities are the same user or visitor. A subject is unique only within its issuer. */
-export const isSameCaller = (a: Identity, b: Identity): boolean =>
-  a.subject === b.subject && a.claims?.['iss'] === b.claims?.['iss'];
-
 /** Returns the key under which the limits of rate and connections count a client. */
 export const getLimitKey = ({ limitKey, subject }: Identity): string => limitKey ?? subject;
 

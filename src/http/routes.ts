@@ -62,7 +62,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
     graphqlPath,
     methods: new Map([
       [graphqlPath, 'GET, POST'],
-      [streamPath, 'GET, POST, PUT, DELETE'],
+      [streamPath, 'GET, POST'],
       [exportPath, 'GET'],
       [importPath, 'POST'],
     ]),
@@ -121,7 +121,7 @@ function addGraphQLRoutes(
     handler: (request, reply) => serveGraphQL(request, reply, options),
   });
   app.route({
-    method: ['GET', 'POST', 'PUT', 'DELETE'],
+    method: ['GET', 'POST'],
     url: streamPath,
     exposeHeadRoute: false,
     onRequest: options.pacer.paceLargeBody,

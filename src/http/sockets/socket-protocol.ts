@@ -24,7 +24,7 @@ import type { TraceContext } from '../../observability/operation-observer.js';
 import { StoppingError } from '../../replicaset/errors.js';
 import { stringifyIntrospection } from '../../graphql/introspection/introspector.js';
 import { addWarning, addWarningToJson } from '../../graphql/warnings.js';
-import type { ActiveOperations } from '../active-operations.js';
+import type { ActiveOperations } from './active-operations.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
 import { CursorReporter } from './cursor-reporter.js';
 
@@ -67,7 +67,7 @@ const tryAgainLaterCloseCode = 1013;
 /** How long a client may take to send `connection_init`. */
 const initTimeoutMs = 3_000;
 /** The maximum number of concurrent operations on one WebSocket or event stream. */
-export const maxOperations = 100;
+const maxOperations = 100;
 
 interface IncomingOperation {
   readonly id: string;
@@ -283,7 +283,7 @@ function toConnectionRejection(error: unknown): unknown {
   return error;
 }
 
-export function createTooManyOperationsError(): GraphQLError {
+function createTooManyOperationsError(): GraphQLError {
   const message = `A connection may run ${maxOperations} operations at once; end one of them, or open another connection`;
   const extensions = { code: 'OVERLOADED', limit: 'operations', max: maxOperations };
   return new GraphQLError(message, { extensions });

@@ -12,7 +12,7 @@ import { WebSocket, WebSocketServer } from 'ws';
 import { unauthenticatedIdentity } from '../../auth/identity.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { isObject, parseJson } from '../../base/json.js';
-import { ActiveOperations } from '../active-operations.js';
+import { ActiveOperations } from './active-operations.js';
 import { readCredentials } from '../authentication.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
 import { foreignHostMessage, hasLoopbackHost, type PageOrigins } from '../cross-origin.js';

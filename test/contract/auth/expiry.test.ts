@@ -76,14 +76,3 @@ describe('an event stream', () => {
     expect(text).not.toContain('complete');
   });
 });
-
-test('a shared event stream is closed when its token expires', async () => {
-  const authorization = await shortToken();
-  const reserved = await fetch(url(), { method: 'PUT', headers: { authorization } });
-  const response = await fetch(`${url()}?token=${await reserved.text()}`, {
-    headers: { accept: 'text/event-stream', authorization },
-  });
-  expect(response.status).toBe(200);
-  clock.skip(100);
-  await expect(response.text()).resolves.not.toContain('event:');
-});

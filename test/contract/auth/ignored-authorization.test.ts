@@ -8,7 +8,7 @@ import { limitRepeats } from '../../../src/auth/ignored-authorization.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { type GatewayUnderTest, startGateway } from '../http/gateway-under-test.js';
-import { overLegacySocket, overSocket, overStream, type Shown } from '../http/transports.js';
+import { overLegacySocket, overSocket, overStream } from '../http/transports.js';
 import { developmentTokensOf } from './gateway-with-identities.js';
 
 const selection = '{ employee(id: 1) { salary } }';
@@ -76,7 +76,6 @@ describe.each([
   ['a WebSocket', overSocket],
   ['a legacy WebSocket', overLegacySocket],
   ['an event stream', overStream],
-  ['a shared event stream', (target: GatewayUnderTest, shown: Shown) => overStream(target, shown, true)],
 ])('on %s', (_, connect) => {
   test.each([selection, `query @live ${selection}`])('the result of %s has the warning', async (query) => {
     const transport = connect(gateway, { authorization: token });

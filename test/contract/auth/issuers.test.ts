@@ -100,19 +100,31 @@ test.for(sources)('check reports an unbound key, and an issuer without a key, in
   expect(await check(staffKey)).toBe('warning: no key verifies tokens of shop');
 });
 
-test('equal subjects of two issuers do not share their limits', async () => {
+test('equal subjects of two issuers do not share their rate', async () => {
   const environment = await publish({ keys: [staffKey, shopKey] });
-  const options = { settings: { rateLimit: 1, maxConnectionsPerSubject: 1 } };
-  const { gateway } = await startGatewayWith(environment, options);
+  const { gateway } = await startGatewayWith(environment, { settings: { rateLimit: 1 } });
   onTestFinished(() => gateway.stop());
   const ask = async (iss: Issuer) => (await gateway.post('{ __typename }', {}, await authorize(iss))).status;
-  const reserveStream = async (iss: Issuer) =>
-    (await fetch(`${gateway.url}/graphql/stream`, { method: 'PUT', headers: await authorize(iss) })).ok;
 
   while ((await ask('shop')) === 200);
   expect(await ask('staff')).toBe(200);
-  expect([await reserveStream('shop'), await reserveStream('shop')]).toEqual([true, false]);
-  expect(await reserveStream('staff')).toBe(true);
+});
+
+test('equal subjects of two issuers do not share their connections', async () => {
+  const environment = await publish({ keys: [staffKey, shopKey] });
+  const { gateway } = await startGatewayWith(environment, { settings: { maxConnectionsPerSubject: 1 } });
+  onTestFinished(() => gateway.stop());
+  const url = `${gateway.url}/graphql/stream?query=query@live{employee(id:1){id}}`;
+  async function openStream(iss: Issuer): Promise<boolean> {
+    const response = await fetch(url, {
+      headers: { ...(await authorize(iss)), accept: 'text/event-stream' },
+    });
+    onTestFinished(() => response.body?.cancel());
+    return response.ok;
+  }
+
+  expect([await openStream('shop'), await openStream('shop')]).toEqual([true, false]);
+  expect(await openStream('staff')).toBe(true);
 });
 
 test('equal subjects of two issuers do not share a stored result', async () => {
@@ -128,16 +140,4 @@ test('equal subjects of two issuers do not share a stored result', async () => {
   expect(await remove('staff')).toEqual(result);
   // This part of the fingerprint must stay as version 0.7.0 has stored it.
   expect(gateway.replicaSet.writes[0]?.argument).toMatchObject({ repeatable_by: 'ada' });
-});
-
-test('equal subjects of two issuers do not share an event stream', async () => {
-  const { gateway } = await start({ keys: [staffKey, shopKey] });
-  const url = `${gateway.url}/graphql/stream`;
-  const reservation = await fetch(url, { method: 'PUT', headers: await authorize('staff') });
-  const operationUrl = `${url}?operationId=1&token=${await reservation.text()}`;
-  const cancel = async (iss: Issuer) =>
-    fetch(operationUrl, { method: 'DELETE', headers: await authorize(iss) });
-
-  expect((await cancel('shop')).status).toBe(404);
-  expect((await cancel('staff')).status).toBe(200);
 });

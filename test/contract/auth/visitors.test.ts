@@ -108,19 +108,4 @@ describe('limits', () => {
       expect(await connect('192.0.2.1')).toBe(1013);
     },
   );
-
-  test('a reserved stream needs its token, and the address of its visitor', async () => {
-    await using gateway = await start('127.0.0.1');
-    const url = `${gateway.url}/graphql/stream`;
-    const token = await (await fetch(url, { method: 'PUT', headers: from('192.0.2.1') })).text();
-    async function statusOf(address: string, given: string): Promise<number> {
-      const headers = { ...from(address), accept: 'text/event-stream' };
-      const response = await fetch(`${url}?token=${given}`, { headers });
-      await response.body?.cancel();
-      return response.status;
-    }
-    expect(await statusOf('192.0.2.2', token)).toBe(404);
-    expect(await statusOf('192.0.2.1', crypto.randomUUID())).toBe(404);
-    expect(await statusOf('192.0.2.1', token)).toBe(200);
-  });
 });

@@ -124,16 +124,11 @@ export function overLegacySocket({ socketUrl }: GatewayUnderTest, shown: Shown =
 /** It makes of each error an object with the same members and none of JSON's order. */
 const plainErrors = (result: Result): Result => JSON.parse(JSON.stringify(result));
 
-/** Server-sent events, by graphql-sse: a connection for each operation, or one for all. */
-export function overStream(
-  { url }: GatewayUnderTest,
-  shown: Shown = {},
-  singleConnection: boolean = false,
-): Transport {
+/** Server-sent events, by graphql-sse. */
+export function overStream({ url }: GatewayUnderTest, shown: Shown = {}): Transport {
   const client = createStreamClient({
     url: `${url}/graphql/stream`,
     retryAttempts: 0,
-    singleConnection,
     headers: { ...shown },
   });
   return transport(
@@ -148,7 +143,6 @@ export const transports = [
   { name: 'socket', open: overSocket },
   { name: 'legacy', open: overLegacySocket },
   { name: 'streams', open: overStream },
-  { name: 'oneStream', open: (to: GatewayUnderTest, shown?: Shown) => overStream(to, shown, true) },
 ] as const;
 
 /** A refusal of the older protocol has room for one error. */

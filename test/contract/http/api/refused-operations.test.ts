@@ -185,7 +185,6 @@ test.each(table)('$name', async ({ query, operationName, error }) => {
     socket: expected,
     legacy: asLegacy(expected),
     streams: expected,
-    oneStream: expected,
   });
 });
 
@@ -194,7 +193,7 @@ test('an invalid document has at most ten errors', async () => {
   const { http, legacy, ...others } = results;
   expect(http?.[0]?.errors).toHaveLength(11);
   expect(JSON.stringify(http)).toContain('Validation aborted');
-  expect(others).toEqual({ socket: http, streams: http, oneStream: http });
+  expect(others).toEqual({ socket: http, streams: http });
   expect(legacy).toEqual(asLegacy(http ?? []));
 });
 

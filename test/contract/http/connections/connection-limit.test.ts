@@ -90,15 +90,6 @@ const ways: readonly { readonly name: string; readonly open: Open; readonly refu
     },
     refused: refusal,
   },
-  {
-    name: 'a shared event stream',
-    async open(authorization) {
-      const reserved = await fetch(url, { method: 'PUT', headers: { authorization } });
-      if (!reserved.ok) throw await refusalIn(reserved);
-      return openStream({ authorization }, `${url}?token=${await reserved.text()}`);
-    },
-    refused: refusal,
-  },
 ];
 
 describe.each(ways)('$name', ({ open, refused }) => {

@@ -88,19 +88,6 @@ test.each([
   },
 );
 
-test('a result on a shared event stream is not cut off', async () => {
-  const token = await text(await send('/graphql/stream', { method: 'PUT' }));
-  const stream = await send(`/graphql/stream?token=${token}`, { headers: eventStream });
-  const extensions = encodeURIComponent('{"operationId":"a"}');
-  await text(await send(`/graphql/stream?token=${token}&extensions=${extensions}&${search(query)}`));
-  await waitForFirstRow(stream);
-  const { stopped } = await beginStop();
-  const events = await text(stream);
-  expect(countRows(events)).toBe(100);
-  expect(events).toContain('event: complete');
-  await stopped;
-});
-
 test('a result on a WebSocket is not cut off by the time limit of the closing handshake', async () => {
   const socket = await openAcknowledged(gateway.socketUrl);
   socket.pause();

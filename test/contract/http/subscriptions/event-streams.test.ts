@@ -129,13 +129,7 @@ describe('a request is rejected', () => {
       415,
       'UNSUPPORTED_MEDIA_TYPE',
     ],
-    [
-      'with an unknown token',
-      { headers: { ...events, 'x-graphql-event-stream-token': 'x' } },
-      404,
-      'NOT_FOUND',
-    ],
-    ['by another method', { method: 'PATCH' }, 405, 'METHOD_NOT_ALLOWED'],
+    ['for a stream of several operations', { method: 'PUT' }, 405, 'METHOD_NOT_ALLOWED'],
     [
       'of a page of another site',
       { headers: { ...events, origin: 'https://example.com' }, query: '?query={__typename}' },

@@ -133,7 +133,7 @@ const resultsWithoutIntrospection = useGateways({ introspection: false });
 test.each(table)('every transport has the same result: $query $operationName $variables', async (row) => {
   const { http, others } = await resultsOf(row);
   expect(http).toMatchObject([row.expected]);
-  expect(others).toEqual({ socket: http, legacy: asLegacy(http), streams: http, oneStream: http });
+  expect(others).toEqual({ socket: http, legacy: asLegacy(http), streams: http });
 });
 
 test.each(transports)(
@@ -167,7 +167,7 @@ test('no schema is shown on any transport where introspection is off', async () 
   const { http, others } = await resultsWithoutIntrospection({ query });
   const refused = code('GRAPHQL_VALIDATION_FAILED');
   expect(http).toMatchObject([{ errors: [refused, refused] }]);
-  expect(others).toEqual({ socket: http, legacy: asLegacy(http), streams: http, oneStream: http });
+  expect(others).toEqual({ socket: http, legacy: asLegacy(http), streams: http });
 });
 
 test('no error suggests names of the schema where introspection is off', async () => {
@@ -189,7 +189,7 @@ test('no error suggests names of the schema where introspection is off', async (
     const { http, others } = await resultsWithoutIntrospection(operation);
     expect(JSON.stringify(http)).toContain('errors');
     expect(JSON.stringify(http)).not.toMatch(/Did you mean|SALARY|employees|\bname\b/);
-    expect(others).toEqual({ socket: http, legacy: asLegacy(http), streams: http, oneStream: http });
+    expect(others).toEqual({ socket: http, legacy: asLegacy(http), streams: http });
   }
 });
 
@@ -276,6 +276,6 @@ test.each<[Operation, string]>([
   const { http, others } = await resultsOf(operation);
   expect(http).toMatchObject([{ errors: [{ message: expect.stringContaining(hint) }] }]);
   expect(JSON.stringify(http).match(introductions)).toHaveLength(1);
-  expect(others).toEqual({ socket: http, legacy: asLegacy(http), streams: http, oneStream: http });
+  expect(others).toEqual({ socket: http, legacy: asLegacy(http), streams: http });
   expect(JSON.stringify(await resultsWithoutIntrospection(operation)).match(introductions)).toBeNull();
 });

@@ -41,7 +41,6 @@ const names = {
   socket: 'graphql-transport-ws',
   legacy: 'graphql-ws',
   streams: 'sse',
-  oneStream: 'sse',
 } as const;
 
 const table: readonly (Operation & { readonly expected: readonly string[] })[] = [

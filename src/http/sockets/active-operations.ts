@@ -1,7 +1,7 @@
-import type { OperationTracker } from '../graphql/operation-tracker.js';
+import type { OperationTracker } from '../../graphql/operation-tracker.js';
 
 /**
- * The GraphQL operations in progress on one WebSocket or event stream, by operation id. Each operation has a signal
+ * The GraphQL operations in progress on one WebSocket, by operation id. Each operation has a signal
  * that is aborted when its client cancels it.
  */
 export class ActiveOperations {
@@ -22,10 +22,6 @@ export class ActiveOperations {
 
   get #hasOnlySubscriptions(): boolean {
     return this.#controllers.size === this.#subscriptions.size;
-  }
-
-  has(id: string): boolean {
-    return this.#controllers.has(id);
   }
 
   /** Registers an operation, and returns its cancellation signal. */
