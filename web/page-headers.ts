@@ -1,5 +1,6 @@
 /* The gateway describes its configuration in the response headers of each page. This module reads them with a HEAD request. */
 
+import { sleep } from '../src/client/time.js';
 import type { TokenlessAccess } from '../src/auth/identity.js';
 import type { SignInClient } from '../src/auth/sign-in-client.js';
 
@@ -69,7 +70,7 @@ export async function watchSchema(onChange: () => unknown, signal?: AbortSignal)
   if (knownSchemaId == null) return;
 
   for (;;) {
-    await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
+    await sleep(pollIntervalMs);
     if (signal?.aborted === true) return;
     if (document.hidden) continue;
 

@@ -1,4 +1,6 @@
 import { type Client, TerminatedCloseEvent, createClient } from 'graphql-ws';
+import { chooseBackoffMs } from '../src/client/backoff.js';
+import { sleep } from '../src/client/time.js';
 import { startResponseTimer } from './response-timer.js';
 
 /** Returns the header for HTTP requests and for the `connection_init` message of a WebSocket. Empty without a token. */
@@ -25,18 +27,11 @@ const pongTimeoutMs = 2_000;
 
 /** The WebSocket close code with which the gateway rejects a token. */
 const forbiddenCloseCode = 4403;
-const firstRetryDelayMs = 150;
-const maxRetryDelayMs = 3_000;
 
-/** Returns an exponential backoff with a jitter of ±25%. `random` is a number from 0 to 1. */
-export function computeSocketBackoffMs(retries: number, random: number): number {
-  const delayMs = Math.min(maxRetryDelayMs, firstRetryDelayMs * 2 ** retries);
-  const jitterFactor = 0.75 + random / 2;
-  return delayMs * jitterFactor;
-}
+export const reconnectBackoff = { firstMs: 200, maxMs: 3_000 };
 
 export const waitBeforeReconnect = (retries: number): Promise<void> =>
-  new Promise((resolve) => setTimeout(resolve, computeSocketBackoffMs(retries, Math.random())));
+  sleep(chooseBackoffMs(retries, reconnectBackoff));
 
 /**
  * Creates a WebSocket client that always reconnects and then repeats its operations. Operations fail only with an error from the

@@ -12,6 +12,7 @@
  * A pasted token has none of these states: its first refusal is final.
  */
 
+import { sleep } from '../src/client/time.js';
 import { toGatewayUrl } from './gateway-url.js';
 import { GrantEndedError, ProviderUnavailableError, SignInError } from './sign-in-error.js';
 import { buildAuthorizationHeader } from './socket-client.js';
@@ -87,7 +88,7 @@ export async function obtainToken(signal?: AbortSignal | null): Promise<string |
     const hasLapsed = refreshing === null;
     if (hasLapsed && showLapse === null) break;
     if (hasLapsed) showLapse?.(lastFailure?.token === token ? lastFailure : endOfSession);
-    await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
+    await sleep(pollIntervalMs);
   }
   throw new SignInError('The session has expired');
 }

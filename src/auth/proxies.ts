@@ -1,4 +1,5 @@
-import { BlockList, isIP, isIPv6 } from 'node:net';
+import { isIP, isIPv6 } from 'node:net';
+import proxyAddr from '@fastify/proxy-addr';
 import { readForwardedHeader, type Credentials } from './identity.js';
 
 /** Matches `address` or `address/prefixLength`, without an IPv6 zone (`%eth0`) and with a prefix length above 0. */
@@ -25,17 +26,17 @@ export function isNetwork(text: string): boolean {
 export function createAddressFinder(trustedProxies: readonly string[]): (credentials: Credentials) => string {
   if (trustedProxies.length === 0) return ({ address }) => address;
 
-  const proxyAddresses = buildAddressSet(trustedProxies);
-  return (credentials) => traceClient(credentials, proxyAddresses).address;
+  const isProxy = proxyAddr.compile([...trustedProxies]);
+  return (credentials) => traceClient(credentials, isProxy).address;
 }
 
 /** Returns a function that finds the scheme with which a client has connected, as trusted proxies report it in `X-Forwarded-Proto`. */
 export function createSchemeFinder(
   trustedProxies: readonly string[],
 ): (credentials: Credentials) => 'http' | 'https' {
-  const proxyAddresses = buildAddressSet(trustedProxies);
+  const isProxy = proxyAddr.compile([...trustedProxies]);
   return (credentials) => {
-    const { proxyCount } = traceClient(credentials, proxyAddresses);
+    const { proxyCount } = traceClient(credentials, isProxy);
     if (proxyCount === 0) return 'http';
     // A proxy appends an entry, or passes on the single entry of the proxy before it.
     const [scheme] = readForwardedHeader(credentials, 'x-forwarded-proto').slice(-proxyCount);
@@ -43,15 +44,18 @@ export function createSchemeFinder(
   };
 }
 
-/** Returns the address of the client, and the number of trusted proxies that its request has passed. */
+/**
+ * Returns the address of the client, and the number of trusted proxies that its request has passed. `proxyAddr.all` would take an entry
+ * with a port, or any other text, for the address of a client.
+ */
 function traceClient(
   credentials: Credentials,
-  proxyAddresses: BlockList,
+  isProxy: (address: string, hop: number) => boolean,
 ): { address: string; proxyCount: number } {
   const forwardedFor = readForwardedHeader(credentials, 'x-forwarded-for');
   let { address } = credentials;
   let proxyCount = 0;
-  while (proxyAddresses.check(address, getIpFamily(address))) {
+  while (isProxy(address, proxyCount)) {
     proxyCount += 1;
     const peerAddress = stripPort(forwardedFor.pop() ?? '');
     // If the header has no further entry, or an invalid entry, the last trusted proxy counts as the client.
@@ -60,20 +64,6 @@ function traceClient(
   }
   return { address, proxyCount };
 }
-
-/** Returns the set of all addresses in the networks. Node's `BlockList` only matches addresses; it blocks nothing here. */
-function buildAddressSet(networks: readonly string[]): BlockList {
-  const addresses = new BlockList();
-  for (const network of networks) {
-    const [address = '', prefixLength] = network.split('/');
-    const family = getIpFamily(address);
-    if (prefixLength === undefined) addresses.addAddress(address, family);
-    else addresses.addSubnet(address, Number(prefixLength), family);
-  }
-  return addresses;
-}
-
-const getIpFamily = (address: string) => (isIPv6(address) ? 'ipv6' : 'ipv4');
 
 /** Captures the address of `[2001:db8::1]:50000`, where the port is optional. */
 const bracketedIpv6 = /^\[(.*)\](?::\d+)?$/;

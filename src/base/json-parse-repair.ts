@@ -3,6 +3,9 @@ import { buildJsonRoot, type JsonSources, parseJsonExactly } from '../client/esc
 /*
  * Replaces the global `JSON.parse` where it misreads keys with escapes; escaped-keys.ts explains that bug. Libraries, custom code and
  * Node's own `Request.json()` look the function up at each call, so the replacement reaches them too, and no caller can forget it.
+ *
+ * Node.js 20 and 22 keep their own function. This file and escaped-keys.ts can go once `misreadsEscapedKeys` is false on each version that
+ * `engines` of package.json allows, and in the browsers of the clients. It is true on Node.js 26.10.
  */
 
 /** `source` is the text of a string, number, boolean or null that no earlier call of the reviver has replaced. */

@@ -32,12 +32,6 @@ export class Stopwatch {
   }
 }
 
-/** Returns a growing pause, which is random so that clients do not retry all at once. */
-export function chooseBackoffMs(retries: number, maxMs: number): number {
-  const limitMs = Math.min(100 * 2 ** retries, maxMs);
-  return limitMs * (0.5 + Math.random() / 2);
-}
-
 /** Settles like the promise, or rejects with the reason of the signal as soon as the signal aborts. */
 export function raceAbort<Value>(promise: Promise<Value>, signal: AbortSignal | null): Promise<Value> {
   if (signal === null) return promise;

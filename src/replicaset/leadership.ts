@@ -2,6 +2,7 @@
  * Decides which node the gateway treats as the leader. The nodes hold the Raft elections themselves, and the gateway only reads
  * their statuses. A claim is the status of a node that says that it is the writable leader.
  */
+import { computeBackoffMs } from '../client/backoff.js';
 import type { NodeStatus } from '../tarantool/node-status.js';
 import {
   isVoter,
@@ -122,9 +123,8 @@ export interface ClaimBackoff {
   readonly ignoredUntil: number;
 }
 
-const minBackoffMs = 50;
-/** The longest backoff, and so the longest time for which a recovered leader is not used. */
-const maxBackoffMs = 1_000;
+/** The longest backoff is the longest time for which a recovered leader is not used. */
+const backoffLimits = { firstMs: 50, maxMs: 1_000 };
 /** A rejection this long after the end of the last backoff counts as a first rejection again. */
 const incidentGapMs = 10_000;
 
@@ -133,13 +133,8 @@ export function addRejection(previous: ClaimBackoff | null, claim: NodeStatus, n
   const isRepeated =
     previous !== null && isSameClaim(previous, claim) && now - previous.ignoredUntil < incidentGapMs;
   const rejections = isRepeated ? previous.rejections + 1 : 1;
-  return { node: claim.name, term: claim.term, rejections, ignoredUntil: now + computeBackoffMs(rejections) };
-}
-
-/** Returns 0 for the first rejection, `minBackoffMs` for the second, and twice as much for each further rejection. */
-function computeBackoffMs(rejections: number): number {
-  if (rejections === 1) return 0;
-  return Math.min(maxBackoffMs, minBackoffMs * 2 ** (rejections - 2));
+  const backoffMs = rejections === 1 ? 0 : computeBackoffMs(rejections - 2, backoffLimits);
+  return { node: claim.name, term: claim.term, rejections, ignoredUntil: now + backoffMs };
 }
 
 function isInBackoff(claim: NodeStatus, backoff: ClaimBackoff | null, now: number): boolean {

@@ -1,3 +1,4 @@
+import { computeBackoffMs } from '../client/backoff.js';
 import type { NodeErrorCode } from '../tarantool/errors.js';
 
 /** A call that failed on one node. */
@@ -82,17 +83,17 @@ export function decideRetry({ code, attempt, inRow, timeLeftMs, wasSetUp = false
   if (rule === 'expire' || timeLeftMs <= 0) return { kind: 'expired' };
   if (rule === 'refuse') return { kind: 'refused' };
   if (rule === 'retry slowly') return decideSlowRetry(attempt, timeLeftMs);
-  return { kind: 'retry', backoffMs: computeBackoffMs(attempt, maxBackoffMs) };
+  return { kind: 'retry', backoffMs: computePauseMs(attempt, maxBackoffMs) };
 }
 
 /** A write that is in flight at its deadline has an unknown outcome. So a call is made only if twice the backoff is left for its reply. */
 function decideSlowRetry(attempt: number, timeLeftMs: number): RetryDecision {
-  const backoffMs = computeBackoffMs(attempt, maxSlowBackoffMs);
+  const backoffMs = computePauseMs(attempt, maxSlowBackoffMs);
   const replyTimeMs = timeLeftMs - backoffMs;
   return replyTimeMs < 2 * backoffMs ? { kind: 'last attempt' } : { kind: 'retry', backoffMs };
 }
 
 /** Returns 0 before the first retry, since another node may lead already; then 1, 2, 4 ms and so on. */
-function computeBackoffMs(attempt: number, maxMs: number): number {
-  return attempt === 1 ? 0 : Math.min(maxMs, 2 ** (attempt - 2));
+function computePauseMs(attempt: number, maxMs: number): number {
+  return attempt === 1 ? 0 : computeBackoffMs(attempt - 2, { firstMs: 1, maxMs });
 }

@@ -1,3 +1,5 @@
+import { computeBackoffMs } from '../client/backoff.js';
+import { sleep } from '../client/time.js';
 import type { Clock } from '../base/clock.js';
 import { asObject } from '../base/json.js';
 import { noteWait } from '../base/queues.js';
@@ -16,7 +18,7 @@ import { getFirstShard, type Shard, type Shards } from './shards.js';
 export const homeBucket = 1;
 
 /** The pauses between retries. They are short, because a moving bucket is between two shards for some milliseconds. */
-const pauseMs = { first: 2, longest: 50 };
+const backoffLimits = { firstMs: 2, maxMs: 50 };
 /** The limit of requests that wait for a bucket: as many as a replica set can have in flight. */
 const maxWaiting = 10_000;
 const refreshTimeoutMs = 1000;
@@ -88,8 +90,7 @@ export class BucketRouter {
       if (result !== undefined) return result;
 
       for (const shard of this.shards.all) void this.#refreshBuckets(shard);
-      const backoffMs = Math.min(pauseMs.first * 2 ** failures, pauseMs.longest);
-      await this.#pause(backoffMs);
+      await this.#pause(computeBackoffMs(failures, backoffLimits));
 
       if (options.signal?.aborted === true) throw new CancelledError('The client disconnected');
       if (this.#clock.now() >= options.deadlineAt) throw this.#createUnavailableError(startedAt);
@@ -111,7 +112,7 @@ export class BucketRouter {
     if (this.#waitingCount >= maxWaiting) throw refuseAsOverloaded('buckets');
     this.#waitingCount += 1;
     const noteEndOfWait = noteWait('buckets');
-    await new Promise((resolve) => void setTimeout(resolve, ms));
+    await sleep(ms);
     noteEndOfWait();
     this.#waitingCount -= 1;
   }

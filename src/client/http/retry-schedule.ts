@@ -1,9 +1,9 @@
 import { isObject } from '../json.js';
-import { chooseBackoffMs } from '../time.js';
+import { chooseBackoffMs } from '../backoff.js';
 import { type Attempt, findMinPauseMs } from './attempt.js';
 
 /** A user waits for the response, so a gateway that is back must be noticed soon. */
-const maxBackoffMs = 2_000;
+const backoffLimits = { firstMs: 100, maxMs: 2_000 };
 
 /** Decides whether and when one request is retried. The load generator of the tools uses it too, to behave like this client. */
 export class RetrySchedule {
@@ -28,7 +28,7 @@ export class RetrySchedule {
     const minPauseMs = findMinPauseMs(attempt);
     if (minPauseMs === null) return null;
 
-    const pauseMs = minPauseMs + chooseBackoffMs(this.#retries, maxBackoffMs);
+    const pauseMs = minPauseMs + chooseBackoffMs(this.#retries, backoffLimits);
     this.#retries += 1;
     // To a page, a proxy whose CORS rules forbid the header looks like a network error. The next attempt must get through.
     this.#isMarked = !isNetworkError(attempt);

@@ -1,3 +1,4 @@
+import { chooseBackoffMs } from '../backoff.js';
 import { isObject, type JsonObject } from '../json.js';
 import { MutationAttempts } from '../mutation-attempts.js';
 import {
@@ -8,12 +9,12 @@ import {
   type OperationKind,
 } from '../operation.js';
 import { getRetryAfterMs, isRetryable, type Result } from '../results.js';
-import { chooseBackoffMs, defaultRetryForMs } from '../time.js';
+import { defaultRetryForMs } from '../time.js';
 import type { Owner } from './session.js';
 
 /** With these, a refused operation is repeated for about half a minute, like a request over HTTP. */
 const maxRefusals = 12;
-export const maxBackoffMs = 5_000;
+export const backoffLimits = { firstMs: 100, maxMs: 5_000 };
 
 /** graphql-ws cannot be kept from sending an open operation again. This request takes the place of an operation that must not run. */
 const harmlessRequest = { query: '{ __typename }' };
@@ -107,7 +108,7 @@ export class SocketOperation {
     if (!isRetryable(refusal) || exceedsLimit === true || this.#refusals >= maxRefusals) return null;
 
     this.#refusals += 1;
-    return getRetryAfterMs(refusal) + chooseBackoffMs(this.#refusals, maxBackoffMs);
+    return getRetryAfterMs(refusal) + chooseBackoffMs(this.#refusals, backoffLimits);
   }
 
   #addResumption(): JsonObject {

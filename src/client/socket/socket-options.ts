@@ -1,12 +1,13 @@
+import { chooseBackoffMs } from '../backoff.js';
 import { isObject, type JsonObject } from '../json.js';
 import { createIdempotencyKey } from '../operation.js';
 import { assertNoOtherOptions } from '../options.js';
-import { chooseBackoffMs, defaultTimeoutMs, sleep } from '../time.js';
+import { defaultTimeoutMs, sleep } from '../time.js';
 import type { TokenOptions } from '../tokens.js';
 import { Connection } from './connection.js';
 import { MessageRewriter } from './messages.js';
 import { Session } from './session.js';
-import { maxBackoffMs } from './socket-operation.js';
+import { backoffLimits } from './socket-operation.js';
 
 /** The argument of `createSocketOptions`. If `getToken` throws, the event `closed` has the reason, and the client tries again. */
 export interface SocketSettings extends TokenOptions {
@@ -104,7 +105,7 @@ export function setUpSocket(settings: SocketSettings): { options: SocketOptions;
         });
       return true;
     },
-    retryWait: (retries) => sleep(chooseBackoffMs(retries, maxBackoffMs)),
+    retryWait: (retries) => sleep(chooseBackoffMs(retries, backoffLimits)),
     jsonMessageReplacer: createRootReplacer((message) => rewriter.rewriteOutgoing(message)),
     // Data can have an empty key too, but not the random id of an open operation.
     jsonMessageReviver: (key, value) =>

@@ -1,3 +1,4 @@
+import { sleep } from '../../client/time.js';
 import { runWithTimeout, type Clock } from '../../base/clock.js';
 import type { FastLane } from '../../base/fast-lane.js';
 import type { ObservedConflict } from '../../observability/operation-observer.js';
@@ -400,8 +401,6 @@ class SerializableCall<T> {
     return contention.isStalled(clock.now()) ? new UnconfirmedWriteError(name) : this.#createConflictError();
   }
 }
-
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 const haveSameResults = (reads: readonly SeenRead[], others: readonly SeenRead[]): boolean =>
   reads.length === others.length && reads.every(({ result }, index) => result === others[index]?.result);

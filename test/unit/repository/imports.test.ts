@@ -48,7 +48,8 @@ const order = [
 /** Where a library may be used; its types may be imported anywhere. */
 const libraries: readonly (readonly [library: RegExp, parts: readonly string[]])[] = [
   [/^(tarantool-driver|msgpackr)$/, ['src/tarantool']],
-  [/^(fastify|@fastify\/.*|@as-integrations\/.*|ws|graphql-ws)$/, ['src/http', 'web']],
+  [/^@fastify\/proxy-addr$/, ['src/auth']],
+  [/^(fastify|@fastify\/(?!proxy-addr).*|@as-integrations\/.*|ws|graphql-ws)$/, ['src/http', 'web']],
   [/^@apollo\/(?!client)/, ['src/graphql', 'src/http']],
   [/^(@apollo\/client|rxjs)\b/, ['src/client/apollo']],
   [/^csv-(parse|stringify)\b/, ['src/import-export']],

@@ -3,7 +3,9 @@
  * possible, the HTTP query is polled.
  */
 
-import { computeSocketBackoffMs } from '../../socket-client.js';
+import { chooseBackoffMs } from '../../../src/client/backoff.js';
+import { sleep } from '../../../src/client/time.js';
+import { reconnectBackoff } from '../../socket-client.js';
 import type { SubscriptionPayload } from '../graphql/operations.js';
 import type { ListPage } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
@@ -99,9 +101,9 @@ export async function followQuery<Value, Result>(
       liveQueryFailures += 1;
     }
 
-    const reconnectDelayMs = computeSocketBackoffMs(liveQueryFailures, Math.random());
+    const reconnectDelayMs = chooseBackoffMs(liveQueryFailures, reconnectBackoff);
     const pauseMs = Math.max(nextReadAt - performance.now(), reconnectDelayMs);
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    await sleep(pauseMs);
   }
 }
 

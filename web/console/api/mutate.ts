@@ -1,3 +1,4 @@
+import { sleep } from '../../../src/client/time.js';
 import type { MutationRequest } from '../graphql/records.js';
 import { ApiError, createNoResponseError } from '../graphql/response.js';
 import { queryGateway } from './query.js';
@@ -37,7 +38,7 @@ export async function mutate<Payload>(
       const canRetry = error instanceof ApiError && error.retryable && performance.now() < retryUntil;
       // After a long wait for a sign-in, the user decides whether to send the mutation again.
       if (!canRetry || error.code === 'UNAUTHENTICATED') throw error;
-      await new Promise((resolve) => setTimeout(resolve, retryDelayMs));
+      await sleep(retryDelayMs);
       signal.throwIfAborted();
     }
   }

@@ -1,3 +1,4 @@
+import { createClient as createStreamClient, NetworkError } from 'graphql-sse';
 import { createClient } from 'graphql-ws';
 import { buildAuthorizationHeader, isTokenRejection } from '../../socket-client.js';
 import { fetchWithToken, obtainToken, reportRefusal } from '../../token-renewal.js';
@@ -114,32 +115,20 @@ async function* subscribeOverEventStream<Result>(
   subscription: SubscriptionPayload,
   signal: AbortSignal,
 ): AsyncGenerator<ApiResponse<Result>> {
-  const response = await fetchWithToken(`${endpoint.href}/stream`, {
-    method: 'POST',
-    headers: {
-      'content-type': 'application/json',
-      accept: 'text/event-stream',
-    },
-    body: JSON.stringify(subscription),
-    signal,
+  const client = createStreamClient({
+    url: `${endpoint.href}/stream`,
+    fetchFn: fetchWithToken,
+    retryAttempts: 0,
   });
-  if (!response.ok || response.body === null) {
-    // The body of a refused request is a single response with errors.
-    yield await response.json();
-    return;
-  }
-
-  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  const dataPrefix = 'data: ';
-  let partialLine = '';
-  while (!document.hidden) {
-    const { done, value } = await reader.read();
-    if (done) return;
-
-    const lines = (partialLine + value).split('\n');
-    partialLine = lines.pop() ?? '';
-    for (const line of lines) {
-      if (line.startsWith(dataPrefix)) yield JSON.parse(line.slice(dataPrefix.length));
+  signal.addEventListener('abort', () => client.dispose());
+  try {
+    for await (const response of client.iterate<Result>(subscription)) {
+      yield response;
+      if (document.hidden) return;
     }
+  } catch (error) {
+    if (!(error instanceof NetworkError) || !(error.response instanceof Response)) throw error;
+    // The body of a refused request is a single response with errors.
+    yield await error.response.json();
   }
 }

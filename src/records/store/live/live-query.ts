@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events';
+import { computeBackoffMs } from '../../../client/backoff.js';
 import type { ObservedLiveRun, WideWatchReason } from '../../../observability/operation-observer.js';
 import type { Space } from '../../model/space.js';
 import type { Read } from '../../query/read.js';
@@ -399,7 +400,10 @@ export class LiveQuery<T> implements SpaceListener {
       // The read can have failed of an overload, which an early retry would add to.
       this.#timer = setTimeout(() => this.#readAllSoon(), maxRetryDelayMs);
     } else if (this.#failedResults > 0) {
-      const delayMs = Math.min(firstRetryDelayMs * 2 ** (this.#failedResults - 1), maxRetryDelayMs);
+      const delayMs = computeBackoffMs(this.#failedResults - 1, {
+        firstMs: firstRetryDelayMs,
+        maxMs: maxRetryDelayMs,
+      });
       // The results of the reads are still watched, so the next run can reuse them.
       this.#timer = setTimeout(() => this.#wake(null), delayMs);
     }
