@@ -6,12 +6,10 @@ import { batchTimeoutMs } from '../../import-export/import/batches.js';
 import type { ImportCheck } from '../../import-export/import/check.js';
 import { writePasses } from '../../import-export/import/run.js';
 import { quoteExcerpt } from '../../import-export/read/row-file.js';
-import { hasSerialIds } from '../../records/model/space.js';
 import { readChangeLogEnd } from '../../records/protocol/changes.js';
 import { waitForView } from '../../replicaset/replica-set.js';
 import { findLeaderStatus } from '../../shards/observed-shards.js';
 import type { OpenShards } from '../../shards/open-shards.js';
-import { hasFeature, nodeFeatures } from '../../tarantool/node-features.js';
 import type { NodeStatus } from '../../tarantool/node-status.js';
 import { describeTasksOfImport } from '../tasks/caused-tasks.js';
 import { readChangeLogLimits, type ChangeLogLimits } from './change-log-limits.js';
@@ -44,7 +42,6 @@ export async function warnBeforeWriting(
   const warnings = [...warnOfFieldsSetOnUpdate(check)];
   if (leader === null) return warnings;
 
-  warnings.push(...warnOfOlderLeader(check, leader));
   warnings.push(...(await warnOfChangeLog(check, leader, destination)));
   const updated = check.counts.updated - (check.unchangedCount ?? 0) + check.rowsByPass.references;
   warnings.push(...(await describeTasksOfImport({ added: check.counts.added, updated }, destination)));
@@ -73,16 +70,6 @@ function warnOfFieldsSetOnUpdate({ plan, counts }: ImportCheck): readonly string
       );
   }
   return warnings;
-}
-
-function warnOfOlderLeader({ plan, rowsByPass }: ImportCheck, leader: NodeStatus): readonly string[] {
-  const hasIdSequence = hasSerialIds(plan.space) && plan.space.shardingKey === null;
-  const importsIds = rowsByPass.withIds > 0;
-  if (!hasIdSequence || !importsIds) return [];
-  if (hasFeature(leader, 'idsAfterImport')) return [];
-  return [
-    `The leader is older than version ${nodeFeatures.idsAfterImport}, so later generated ids can be lower than those of this file`,
-  ];
 }
 
 /** Warns if the import would make its space the largest of the change log, which a full log trims first. `undo` depends on that log. */

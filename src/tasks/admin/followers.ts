@@ -3,28 +3,22 @@ import { formatQuantity } from '../../base/quantities.js';
 import type { TaskKind } from '../../extensions/tasks/task-kind.js';
 import { isNameOfSpace } from '../../records/model/former-names.js';
 import type { AdminArguments, Follower } from '../../records/protocol/task-admin-calls.js';
-import { NodeOutdatedError } from '../../replicaset/errors.js';
 import type { Shards } from '../../shards/shards.js';
 import { TaskQueue } from '../queue.js';
 import { describeCallFailure } from './call-failures.js';
 
 /* A follower is a kind with `on` as the nodes know it, even if no gateway has it now. */
 
-/** Resolves to the followers of all shards, or to null if a leader is older than version 0.7.0. Rejects like a call of the queue. */
+/** Resolves to the followers of all shards. Rejects like a call of the queue. */
 export async function listFollowers(
   shards: Shards,
   request: AdminArguments['list_followers'],
-): Promise<readonly Follower[] | null> {
+): Promise<readonly Follower[]> {
   const queue = new TaskQueue(shards, systemClock);
-  try {
-    const replies = await Promise.all(
-      shards.all.map((shard) => queue.callShard({ shard }, 'list_followers', request)),
-    );
-    return mergeFollowers(replies.flatMap(({ followers }) => followers));
-  } catch (error) {
-    if (error instanceof NodeOutdatedError) return null;
-    throw error;
-  }
+  const replies = await Promise.all(
+    shards.all.map((shard) => queue.callShard({ shard }, 'list_followers', request)),
+  );
+  return mergeFollowers(replies.flatMap(({ followers }) => followers));
 }
 
 function mergeFollowers(followers: readonly Follower[]): readonly Follower[] {
@@ -48,7 +42,7 @@ export async function warnOfReturningKinds(
   const awaited = Object.fromEntries([...spacesByName.keys()].map((name) => [name, true as const]));
   let followers: readonly Follower[];
   try {
-    followers = (await listFollowers(shards, { hash: null, awaited })) ?? [];
+    followers = await listFollowers(shards, { hash: null, awaited });
   } catch (error) {
     // The release can be the repair of what makes this call fail.
     const failure = describeCallFailure(error);

@@ -3,8 +3,7 @@ import { claimFirstOccurrence } from '../../base/first-occurrence.js';
 import { OperationError } from '../../extensions/api.js';
 import { readRowId, type Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
-import { lacksLaterRows, type QueueReply, type QueueRequest } from '../../records/protocol/task-calls.js';
-import { getNewRowValues, type WriteStep } from '../../records/query/write.js';
+import type { QueueReply, QueueRequest } from '../../records/protocol/task-calls.js';
 import type { Shard } from '../../shards/shards.js';
 import { createTimeoutError } from '../failures.js';
 import { type AttemptContext, getTraversalId } from '../task-call.js';
@@ -35,8 +34,6 @@ const createLostError = ({ name }: Space): Error =>
 export class LaterRows {
   readonly #context: AttemptContext;
   readonly #space: Space;
-  /** True if an older version can have added rows for the task without marking them. */
-  #lacksOwnRows = false;
   #hasMarks = false;
   #isLost = false;
 
@@ -82,27 +79,14 @@ export class LaterRows {
     return this.#hasMarks;
   }
 
-  /** Notes that an older gateway has worked on the task. */
-  noteOlderGateway(): void {
-    this.#lacksOwnRows = true;
-  }
-
-  /** Warns if the steps for a row show that the task adds rows, and some of its earlier rows can lack their marks. */
-  checkSteps(steps: readonly WriteStep[]): void {
-    if (!this.#lacksOwnRows) return;
-    const addsRows = steps.some((step) => step.space.name === this.#space.name && getNewRowValues(step));
-    if (addsRows) this.#warnOnce('an older version has run a part of it');
-  }
-
   /** Frees the marks of a finished traversal. Never rejects, because the marks also expire. */
   async release(): Promise<void> {
     const { task, queue } = this.#context;
     // The shard of the task frees its marks by itself.
     if (queue.router === null || !this.#canHaveMarks) return;
     const request = { id: getTraversalId(task) };
-    const shards = queue.shards.all.filter(({ replicaSet }) => !lacksLaterRows(replicaSet.view));
     await Promise.allSettled(
-      shards.map((shard) => queue.callShard({ shard }, 'release_later_rows', request)),
+      queue.shards.all.map((shard) => queue.callShard({ shard }, 'release_later_rows', request)),
     );
   }
 
@@ -118,12 +102,6 @@ export class LaterRows {
 
   /** Resolves to the indexes of the rows that the shard knows as later. */
   async #askShard(shard: Shard, lookup: Lookup): Promise<readonly number[]> {
-    if (lacksLaterRows(shard.replicaSet.view)) {
-      this.#lacksOwnRows = true;
-      if (lookup.start !== undefined) this.#warnOnce('a leader has an older version');
-      return [];
-    }
-
     const { queue, clock, kind, signal } = this.#context;
     const deadlineAt = clock.now() + kind.timeoutMs;
     while (true) {

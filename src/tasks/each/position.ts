@@ -8,8 +8,6 @@ const storedSchema = z.object({
   last: z.string().nullable(),
   after: z.string().nullable(),
   open: z.array(z.string()),
-  /** An older gateway drops this key. */
-  marksOwnRows: z.boolean().default(false),
 });
 
 /** Rows that need nothing more from the traversal, by the count that they raise. */
@@ -31,16 +29,13 @@ export class Position {
   after: RowKey | null;
   /** The rows up to `after` that are not settled. They are from at most two pages. */
   readonly open: Set<RowKey>;
-  /** False if an older gateway has worked on the task, and so has not marked the rows that the task has added: later-rows.ts. */
-  readonly marksOwnRows: boolean;
   readonly #spaceName: string;
   #counts: RowCounts;
 
-  constructor({ space, last, after, open, marksOwnRows }: z.infer<typeof storedSchema>, counts: RowCounts) {
+  constructor({ space, last, after, open }: z.infer<typeof storedSchema>, counts: RowCounts) {
     this.last = last;
     this.after = after;
     this.open = new Set(open);
-    this.marksOwnRows = marksOwnRows;
     this.#spaceName = space;
     this.#counts = counts;
   }
@@ -49,10 +44,7 @@ export class Position {
   static async findStart(source: RowSource): Promise<Position> {
     const { last, total } = await source.measure();
     const counts = { done: 0, failed: 0, retried: 0, ...(total !== undefined && { total }) };
-    return new Position(
-      { space: source.space.name, last, after: null, open: [], marksOwnRows: true },
-      counts,
-    );
+    return new Position({ space: source.space.name, last, after: null, open: [] }, counts);
   }
 
   /** @throws TypeError if the progress is about another space */
@@ -77,8 +69,8 @@ export class Position {
   encodeWith(settled: SettledRows): Omit<TaskProgress, 'version'> {
     const settledKeys = new Set(listKeys(settled));
     const open = [...this.open].filter((key) => !settledKeys.has(key));
-    const { last, after, marksOwnRows } = this;
-    const position = JSON.stringify({ space: this.#spaceName, last, after, open, marksOwnRows });
+    const { last, after } = this;
+    const position = JSON.stringify({ space: this.#spaceName, last, after, open });
     return { position, counts: this.#countWith(settled) };
   }
 

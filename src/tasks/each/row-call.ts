@@ -59,7 +59,6 @@ export async function callForRow(
     return { row: convert(shownRow), args };
   };
   const work = await callTask(context, { buildInput, run, log });
-  source.laterRows.checkSteps(work.steps);
   if (plannedCheck === null) return work;
   return { ...work, filterChecks: [createFilterCheck(plannedCheck, createFilterOfRow(space, row), 1)] };
 }

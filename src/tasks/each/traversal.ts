@@ -44,7 +44,6 @@ export async function traverse(
   const writer = new ProgressWriter(context);
   const stored = await writer.recover();
   const position = stored === undefined ? await Position.findStart(source) : Position.parse(stored, source);
-  if (!position.marksOwnRows) source.laterRows.noteOlderGateway();
   const hasOnDone = context.kind.onDone !== undefined;
   if (hasOnDone && stored !== undefined && position.isAtEnd) return position.counts;
   if (stored === undefined) await writer.advance(position.encodeWith({}));

@@ -10,14 +10,11 @@ import {
   test,
   vi,
 } from 'vitest';
-import { bundledApplicationDir } from '../../../../src/node-setup/node-command.js';
 import { writeOperations } from '../../../../tools/testkit/private-config.js';
 import { waitForSchema } from '../../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { TestCluster, useCluster, withSettings } from '../../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../../support/gateway.js';
-import { needs } from '../../../support/needs.js';
-import { extractOlderApplication } from '../../../support/older-versions.js';
 import { waitForLinks } from '../../../support/replication.js';
 import { createGate, TaskProbe } from '../../../support/task-probe.js';
 import { setClockOffset } from '../project.js';
@@ -247,34 +244,3 @@ test('a new leader knows the rows that came later, and the copies', async () => 
   expect(await countRows(gateway, 'uuids', 'copy')).toBe(800);
   expect(warnings).toEqual([]);
 });
-
-test(
-  'a task that a leader of 0.8.0 stores or runs visits later rows, and warns',
-  needs('the Git history'),
-  async () => {
-    const { cluster, gateway, lua } = await startProject(['a1']);
-    async function restartWith(application: string): Promise<void> {
-      await cluster.kill('a1', 'SIGTERM');
-      cluster.setApplication(application);
-      await cluster.restart('a1');
-      await cluster.waitForLeader();
-    }
-    await write(gateway, 'serials', { rows: createRows('serials', 'old', 2) });
-    await restartWith(extractOlderApplication('0.8.0', cluster.directory));
-    probe.behave = () => ({ add: createRow('serials', 'copy') });
-    await write(gateway, 'serials', { kind: 'AsTask' });
-    expect(await waitForVisits(probe)).toEqual({ old: 2 });
-    expectWarning('an older version has run a part of it');
-
-    await waitUntilIdle(lua);
-    probe = TaskProbe.install();
-    warnings = [];
-    await lua(pause);
-    await write(gateway, 'serials', { kind: 'AsCaller' });
-    await restartWith(bundledApplicationDir);
-    await write(gateway, 'serials', { rows: createRows('serials', 'later', 1) });
-    await lua(resume);
-    expect(await waitForVisits(probe)).toEqual({ old: 2, copy: 2, later: 1 });
-    expectWarning('an older version has stored it');
-  },
-);

@@ -11,7 +11,6 @@ local log = require('records.changes.log')
 local long_writes = require('records.storage.long_writes')
 local moves = require('records.changes.moves')
 local node_log = require('log')
-local older_leaders = require('records.compat.older_leaders')
 local ownership = require('records.catalog.ownership')
 local triggers = require('records.catalog.triggers')
 
@@ -186,9 +185,8 @@ local function outdated_names()
     for name in log.names() do
         names[name] = not recorder.is_recorded(name) and log.reset_number(name) ~= nil or nil
     end
-    local has_gap = older_leaders.have_written()
     for name in pairs(wanted) do
-        if recorder.is_recorded(name) and (has_gap or recorder.position(name) == nil) then
+        if recorder.is_recorded(name) and recorder.position(name) == nil then
             names[name] = true
         end
     end
@@ -197,14 +195,13 @@ end
 
 -- On the leader: marks in the log which spaces it records from now on. Idempotent. The caller rolls back after an error.
 function recorder.mark_spaces()
-    if next(outdated_names()) == nil and older_leaders.is_current() then
+    if next(outdated_names()) == nil then
         return
     end
     -- Tarantool 3.3.5 crashes at its next promotion if its log ends in an asynchronous transaction that has waited for another.
     box.begin({is_sync = leadership.has_synchronous_spaces() or nil, txn_isolation = 'read-committed'})
     -- Now with the marks of another fiber that wait for their quorum: a second reset would be a gap.
     local names = outdated_names()
-    older_leaders.forget_writes()
     for name in pairs(names) do
         log.invalidate(name)
         record_or_invalidate(name, log.append_reset)
@@ -246,7 +243,6 @@ function recorder.ensure()
     triggers.resume()
     cursor_key.ensure()
     if log.index() == nil then
-        older_leaders.remember()
         log.create()
     end
     moves.ensure()
