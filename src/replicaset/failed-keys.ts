@@ -2,7 +2,7 @@ import type { Clock } from '../base/clock.js';
 import type { FailedKeys } from '../base/fast-lane.js';
 import { joinWave } from '../base/waves.js';
 import type { ReplicaSet } from './replica-set.js';
-import { hasLeaderFeature, type ReplicaSetView } from './view.js';
+import type { ReplicaSetView } from './view.js';
 
 /** The limit of write/failed_keys.lua. */
 const maxKeysPerList = 1_000;
@@ -57,7 +57,7 @@ export class LeaderFailedKeys implements FailedKeys {
   async #send(batch: Batch): Promise<ReadonlySet<unknown>> {
     const { clock, getView, read } = this.#source;
     if (this.#unsentBatch === batch) this.#unsentBatch = null;
-    if (!hasLeaderFeature(getView(), 'failedKeys')) return new Set();
+    if (getView().leader === null) return new Set();
 
     const request = { failed_keys: { add: batch.add, find: batch.find } };
     try {

@@ -1,9 +1,6 @@
 import { z } from 'zod';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
-import type { ReplicaSetView } from '../../replicaset/view.js';
-import { findLeaderStatus } from '../../shards/observed-shards.js';
-import { hasFeature } from '../../tarantool/node-features.js';
 import type { Reply } from '../../tarantool/reply.js';
 import type { Id } from '../model/ids.js';
 import type { NewTask, NewTracking, QueueLimits, TaskCompletion, TaskProgress } from '../query/tasks.js';
@@ -249,12 +246,6 @@ export interface QueueRequest<Name extends QueueOperation> {
   readonly arguments: QueueArguments[Name];
   /** If set, a shard without this bucket rejects the request with WRONG_BUCKET. */
   readonly bucket?: number;
-}
-
-/** True if the leader is too old for `find_log_end`, and for the requests about later rows. It would report them as a failure. */
-export function lacksLaterRows(view: ReplicaSetView): boolean {
-  const status = findLeaderStatus(view);
-  return status !== null && !hasFeature(status, 'laterRows');
 }
 
 /** Sends a request to the leader. All requests are idempotent, so they are repeated like reads. Rejects like `ReplicaSet.read`. */

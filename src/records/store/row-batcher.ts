@@ -1,5 +1,4 @@
 import type { ReplicaSet, ReplicaSetObserver } from '../../replicaset/replica-set.js';
-import { hasLeaderFeature } from '../../replicaset/view.js';
 import { BytesExceededError } from '../model/errors.js';
 import { toCanonicalIdKey } from '../model/ids.js';
 import { readRowId } from '../model/row.js';
@@ -68,8 +67,7 @@ export class RowBatcher {
   }
 
   #canShareCall({ mode }: ReadCall): boolean {
-    if (mode.hasDigests !== true || this.#target.buckets !== undefined) return false;
-    return hasLeaderFeature(this.#replicaSet.view, 'rowsOfSeveralSpaces');
+    return mode.hasDigests === true && this.#target.buckets === undefined;
   }
 
   /** Resolves to the groups that need a call of their own. That is all groups after an error, which can concern only one space. */

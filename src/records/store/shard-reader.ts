@@ -66,24 +66,7 @@ export class ShardReader {
   #send(read: Read, step: ReadStep, operation: StoreOperation): Promise<RepliesByKind[ReadKind]> {
     if (step.moment !== undefined)
       return this.#sendAtMoment(preferNode(read, step.moment.node), step, operation);
-    if (step.holdSeconds !== undefined) return this.#sendHolding(read, step, operation);
     return this.#dispatch(read, step, operation);
-  }
-
-  /** Older nodes refuse to hold a moment. Until the first poll, the gateway does not know whether it has such nodes. */
-  async #sendHolding(
-    read: Read,
-    step: ReadStep,
-    operation: StoreOperation,
-  ): Promise<RepliesByKind[ReadKind]> {
-    const hasOlderNode = () =>
-      this.#replicaSet.view.nodes.some(({ status }) => status !== null && status.keepsMoments !== true);
-    try {
-      if (!hasOlderNode()) return await this.#dispatch(read, step, operation);
-    } catch (error) {
-      if (!(error instanceof NodeOutdatedError) || !hasOlderNode()) throw error;
-    }
-    return this.#dispatch(read, { ...step, holdSeconds: undefined }, operation);
   }
 
   async #sendAtMoment(
@@ -94,7 +77,7 @@ export class ShardReader {
     try {
       return await this.#dispatch(read, step, operation);
     } catch (error) {
-      // An older node has taken over, or a release has changed the order of a count.
+      // A release has changed the order of a count.
       throw error instanceof NodeOutdatedError ? new MomentLostError() : error;
     }
   }

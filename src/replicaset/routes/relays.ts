@@ -7,7 +7,7 @@ import { followsItsLeader, type NodeView, type ReplicaSetView } from '../view.js
 export function findRelays({ nodes, term }: ReplicaSetView, leader: string): readonly string[] {
   const canRelay = ({ reach, via, status }: NodeView): boolean => {
     const isReachedDirectly = reach === 'reachable' && via === undefined;
-    if (!isReachedDirectly || status?.canRelay !== true) return false;
+    if (!isReachedDirectly || status === null) return false;
 
     const acceptsLeader = status.leader === leader && status.term >= term;
     return acceptsLeader && followsItsLeader(status);

@@ -29,8 +29,8 @@ class Network {
   readonly #loggedIn = new Set<FakeConnection>();
   #lastOpened = '';
 
-  constructor({ canRelay = true } = {}) {
-    this.elect('a', 1, { canRelay });
+  constructor() {
+    this.elect('a', 1);
     this.replicaSet = openReplicaSet({
       nodes: ['a', 'b', 'c'].map((name) => ({ name, host: name, port: 3301 })),
       user: 'gateway',
@@ -60,10 +60,10 @@ class Network {
     return [...new Set(open.map(({ route }) => route))].filter((route) => route.includes('via'));
   }
 
-  elect(leader: string, term: number, { canRelay = true } = {}): void {
+  elect(leader: string, term: number): void {
     for (const name of ['a', 'b', 'c']) {
       const status = name === leader ? leaderOf(name, term) : followerOf(leader, name, { term });
-      this.statuses.set(name, canRelay ? { ...status, canRelay } : status);
+      this.statuses.set(name, status);
     }
   }
 
@@ -116,8 +116,8 @@ class Network {
 const isStarted = ({ asked }: FakeConnection): boolean => asked.includes('start') && !asked.includes('stop');
 
 /** A subscriber keeps the gateway at its full rate of polls. */
-async function startActive(options: { canRelay?: boolean } = {}): Promise<Network> {
-  const network = new Network(options);
+async function startActive(): Promise<Network> {
+  const network = new Network();
   network.replicaSet.onLeadership(() => {});
   await pass(200);
   return network;
@@ -248,14 +248,11 @@ test('a detour ends when another node leads, and the hidden node is unreachable'
   expect(network.replicaSet.view.nodes[0]).toMatchObject({ reach: 'unreachable', via: undefined });
 });
 
-test('older followers are not asked to relay, and no follower is asked for a hidden follower', async () => {
-  const older = await startActive({ canRelay: false });
-  const newer = await startActive();
-  older.hold('a');
-  newer.hold('b');
+test('no follower is asked to relay for a hidden follower', async () => {
+  const network = await startActive();
+  network.hold('b');
   await pass(1_200);
-  expect([older.connections.length, newer.connections.length]).toEqual([6, 6]);
-  expect(older.story).toEqual(['ELECTED a t1', 'LOST']);
+  expect(network.connections.length).toBe(6);
 });
 
 test('an idle gateway on a detour polls each node once a second', async () => {

@@ -19,7 +19,7 @@ export function statusReply(status: NodeStatus): Reply {
     replication,
     ...others
   } = status;
-  const { declarationProblems, awaitsGrants, canRelay, ...same } = others;
+  const { declarationProblems, awaitsGrants, ...same } = others;
   return {
     ...same,
     status: 'ok',
@@ -28,7 +28,6 @@ export function statusReply(status: NodeStatus): Reply {
     uptime: uptimeSeconds,
     schema_version: schemaVersion,
     awaits_grants: awaitsGrants,
-    can_relay: canRelay,
     monotonic_time: clocks && clocks.monotonicMs / 1000,
     wall_time: clocks && clocks.wallMs / 1000,
     read_only_reason: readOnlyReason,

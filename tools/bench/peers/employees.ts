@@ -79,7 +79,6 @@ export class Employees {
       filter: {},
       limit,
       after,
-      is_continued: after !== null,
     };
     const [{ rows, scanned_to: scannedTo = null }] = (await this.#call('records.pages', [scan], readOptions))
       .pages;

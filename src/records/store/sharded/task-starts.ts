@@ -2,7 +2,7 @@ import type { Clock } from '../../../base/clock.js';
 import type { ReplicaSetRequestOptions } from '../../../replicaset/replica-set.js';
 import type { Shard } from '../../../shards/shards.js';
 import type { Space } from '../../model/space.js';
-import { lacksLaterRows, parseQueueReply, sendQueueRequest } from '../../protocol/task-calls.js';
+import { parseQueueReply, sendQueueRequest } from '../../protocol/task-calls.js';
 import type { LogPositions, NewTask } from '../../query/tasks.js';
 
 /** Longer than a failover. A shard that is down for longer must not fail a write that does not need it. */
@@ -43,7 +43,6 @@ async function readLogEnds(space: Space, scope: StartScope): Promise<LogPosition
 
   const positions: Record<string, LogPositions[string]> = {};
   async function readShard({ replicaSet }: Shard): Promise<void> {
-    if (lacksLaterRows(replicaSet.view)) return;
     const reply = await sendQueueRequest(replicaSet, request, options);
     const { shard, position } = parseQueueReply('find_log_end', reply);
     if (position !== undefined) positions[shard] = position;

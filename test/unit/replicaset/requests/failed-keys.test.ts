@@ -4,12 +4,9 @@ import { LeaderFailedKeys } from '../../../../src/replicaset/failed-keys.js';
 import type { ReplicaSet } from '../../../../src/replicaset/replica-set.js';
 import { FakeReplicaSet } from '../../../support/fakes/fake-replica-set.js';
 
-function openKeys(read: ReplicaSet['read'], packageVersion = '0.8.0'): LeaderFailedKeys {
+function openKeys(read: ReplicaSet['read'], leader: string | null = 'instance001'): LeaderFailedKeys {
   const { view } = new FakeReplicaSet(systemClock);
-  const nodes = view.nodes.map(({ status, ...node }) =>
-    Object.assign(node, { status: status && { ...status, packageVersion } }),
-  );
-  return new LeaderFailedKeys({ clock: systemClock, getView: () => ({ ...view, nodes }), read });
+  return new LeaderFailedKeys({ clock: systemClock, getView: () => ({ ...view, leader }), read });
 }
 
 const createRead = () => vi.fn<ReplicaSet['read']>(async () => ({ status: 'ok', found: ['retry'] }));
@@ -37,8 +34,8 @@ test('a request counts as new if the leader does not reply', async () => {
   expect(await keys.has('retry')).toBe(false);
 });
 
-test('an older leader is not asked', async () => {
+test('no call waits for a leader', async () => {
   const read = createRead();
-  expect(await openKeys(read, '0.7.0').has('retry')).toBe(false);
+  expect(await openKeys(read, null).has('retry')).toBe(false);
   expect(read).not.toHaveBeenCalled();
 });

@@ -32,14 +32,13 @@ local MAX_STEPS = 1e6
 -- A reply reports its size only from here on: the gateway does not count smaller pages.
 local MIN_REPORTED_BYTES = 2 ^ 14
 
--- Older gateways send `is_continued`, which is ignored.
 local KEYS_BY_KIND = {
     rows = validation.set({'space', 'ids', 'buckets', 'access'}),
     count = validation.set({
-        'space', 'filter', 'after', 'budget', 'is_continued', 'buckets', 'access', 'groups', 'derived', 'moment', 'hold',
+        'space', 'filter', 'after', 'budget', 'buckets', 'access', 'groups', 'derived', 'moment', 'hold',
     }),
     page = validation.set({
-        'space', 'order', 'then', 'then_by', 'descending', 'filter', 'after', 'before', 'limit', 'budget', 'is_continued',
+        'space', 'order', 'then', 'then_by', 'descending', 'filter', 'after', 'before', 'limit', 'budget',
         'buckets', 'merge', 'access', 'logs', 'offset', 'derived', 'select', 'moment', 'hold',
     }),
 }
