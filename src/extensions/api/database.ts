@@ -68,32 +68,44 @@ type GroupOrder<Fields> =
   | Record<'min', keyof Fields>
   | Record<'max', keyof Fields>;
 
-type FindOptions<Name extends SpaceName> = Optional<{
+/** `rows.map(db.users.add)` passes an index in place of the options. With an overload, `db[name].add(row)` would not compile. */
+type OrIndex<Options> = Options | number;
+
+export interface ReadIsolation {
   /**
-   * The conditions that rows must match. Null or undefined in a condition throws, so leave out an optional
-   * condition: `{ ...(name !== null && { name: { eq: name } }) }`.
+   * With `'none'`, a change of the result does not make serializable code run again. Search with it, and `get` the row that you take.
+   * A read that earlier writes of the same run can change is checked anyway.
    */
-  filter: SpaceFilter<Name>;
-  /** The field by which the rows are sorted. */
-  orderBy: SpaceType<Name, 'order'>;
-  /** True to begin with the highest value. */
-  descending: boolean;
-  /** Orders the rows that have equal values, by up to three more fields. */
-  thenBy: readonly {
-    /** The field by which rows with equal values are sorted. */
-    readonly field: SpaceType<Name, 'order'>;
+  readonly isolation?: 'none' | undefined;
+}
+
+type FindOptions<Name extends SpaceName> = ReadIsolation &
+  Optional<{
+    /**
+     * The conditions that rows must match. Null or undefined in a condition throws, so leave out an optional
+     * condition: `{ ...(name !== null && { name: { eq: name } }) }`.
+     */
+    filter: SpaceFilter<Name>;
+    /** The field by which the rows are sorted. */
+    orderBy: SpaceType<Name, 'order'>;
     /** True to begin with the highest value. */
-    readonly descending?: boolean | undefined;
-  }[];
-  /** The maximum number of rows: 1 to 1,000. */
-  first: number;
-  /** The last row of the previous page. */
-  after: Row<Name>;
-  /** The number of rows to skip, instead of `after`. */
-  offset: number;
-  /** The derived fields to compute for each row. */
-  derived: readonly DerivedName<Name>[];
-}>;
+    descending: boolean;
+    /** Orders the rows that have equal values, by up to three more fields. */
+    thenBy: readonly {
+      /** The field by which rows with equal values are sorted. */
+      readonly field: SpaceType<Name, 'order'>;
+      /** True to begin with the highest value. */
+      readonly descending?: boolean | undefined;
+    }[];
+    /** The maximum number of rows: 1 to 1,000. */
+    first: number;
+    /** The last row of the previous page. */
+    after: Row<Name>;
+    /** The number of rows to skip, instead of `after`. */
+    offset: number;
+    /** The derived fields to compute for each row. */
+    derived: readonly DerivedName<Name>[];
+  }>;
 
 export interface DerivedOption<Derived> {
   /** The derived fields to compute for each row. */
@@ -104,7 +116,7 @@ export interface GetWithDerived<Name extends SpaceName> {
   /** Resolves to the row with this id and the requested derived fields, or to null if no such row exists. */
   get<Derived extends DerivedName<Name> = never>(
     id: Id<Name>,
-    options: DerivedOption<Derived>,
+    options: ReadIsolation & Optional<DerivedOption<Derived>>,
   ): Promise<Row<Name, NoInfer<Derived>> | null>;
   // This overload must be the last, so that `ids.map(db.users.get)` has its type. With a type parameter here, the compiler would
   // infer `id` in a fake, but `db[name].get(1)` would not compile for several names.
@@ -115,7 +127,7 @@ export interface GetWithDerived<Name extends SpaceName> {
 /** No overload is generic here, so the compiler infers `id` in a fake such as `{ get: async (id) => … }`. */
 export interface GetWithoutDerived<Name extends SpaceName> {
   /** Resolves to the row with this id, or to null if no such row exists. This space has no derived fields. */
-  get(id: Id<Name>, options: DerivedOption<never>): Promise<Row<Name> | null>;
+  get(id: Id<Name>, options: ReadIsolation & Optional<DerivedOption<never>>): Promise<Row<Name> | null>;
   /** Resolves to the row with this id, or to null if no such row exists. */
   get(id: Id<Name>): Promise<Row<Name> | null>;
 }
@@ -130,7 +142,7 @@ export interface Reads<Name extends SpaceName> {
     options?: FindOptions<Name> & Optional<DerivedOption<Derived>>,
   ): Promise<Row<Name, Extract<NoInfer<Derived>, DerivedName<Name>>>[]>;
   /** Resolves to the number of matching rows. The filter works as in `find`. */
-  count(filter?: SpaceFilter<Name>): Promise<number>;
+  count(filter?: SpaceFilter<Name>, options?: OrIndex<ReadIsolation>): Promise<number>;
   /** Groups the matching rows by the values in `by`. Without `by`, all rows form one group. */
   groups<
     By extends keyof Readable<Name> | keyof Periods<Readable<Name>> = never,
@@ -139,35 +151,36 @@ export interface Reads<Name extends SpaceName> {
     Min extends keyof Readable<Name> = never,
     Max extends keyof Readable<Name> = never,
   >(
-    options?: Optional<{
-      /** The conditions that rows must match, as in `find`. */
-      filter: SpaceFilter<Name>;
-      /** The fields whose values define a group. For a date or time `hiredAt`, also `hiredAtDay`, `hiredAtMonth` or `hiredAtYear`. */
-      by: readonly By[];
-      /** The time zone of hours, days and longer periods, such as `Europe/Berlin` or `+05:30`. The default is UTC. */
-      timeZone: string;
-      /** The numeric fields to add up in each group. */
-      sum: readonly Sum[];
-      /** The numeric fields to average in each group. */
-      average: readonly Average[];
-      /** The fields whose lowest value each group gets. */
-      min: readonly Min[];
-      /** The fields whose highest value each group gets. */
-      max: readonly Max[];
-      /** The value to sort by, such as `{ sum: 'salary' }`. By default, and to break ties, groups are sorted by the values in `by`. */
-      orderBy: GroupOrder<Readable<Name>>;
-      /** True to begin with the highest value. */
-      descending: boolean;
-      /** Orders the groups that have equal values, by up to three more values. */
-      thenBy: readonly (GroupOrder<Readable<Name>> & {
+    options?: ReadIsolation &
+      Optional<{
+        /** The conditions that rows must match, as in `find`. */
+        filter: SpaceFilter<Name>;
+        /** The fields whose values define a group. For a date or time `hiredAt`, also `hiredAtDay`, `hiredAtMonth` or `hiredAtYear`. */
+        by: readonly By[];
+        /** The time zone of hours, days and longer periods, such as `Europe/Berlin` or `+05:30`. The default is UTC. */
+        timeZone: string;
+        /** The numeric fields to add up in each group. */
+        sum: readonly Sum[];
+        /** The numeric fields to average in each group. */
+        average: readonly Average[];
+        /** The fields whose lowest value each group gets. */
+        min: readonly Min[];
+        /** The fields whose highest value each group gets. */
+        max: readonly Max[];
+        /** The value to sort by, such as `{ sum: 'salary' }`. By default, and to break ties, groups are sorted by the values in `by`. */
+        orderBy: GroupOrder<Readable<Name>>;
         /** True to begin with the highest value. */
-        readonly descending?: boolean | undefined;
-      })[];
-      /** The maximum number of groups: 1 to 2,000. By default, all groups are returned. */
-      first: number;
-      /** The number of groups to skip. */
-      offset: number;
-    }>,
+        descending: boolean;
+        /** Orders the groups that have equal values, by up to three more values. */
+        thenBy: readonly (GroupOrder<Readable<Name>> & {
+          /** True to begin with the highest value. */
+          readonly descending?: boolean | undefined;
+        })[];
+        /** The maximum number of groups: 1 to 2,000. By default, all groups are returned. */
+        first: number;
+        /** The number of groups to skip. */
+        offset: number;
+      }>,
   ): Promise<
     ({
       /** The values that the rows of this group share. */
@@ -244,23 +257,36 @@ type ChildChanges<Name extends SpaceName> = {
     : never;
 };
 
+/** Why a write was refused. */
+export interface Refusal {
+  /** The code that the client would get, such as `CONSTRAINT_VIOLATED`, `BAD_USER_INPUT` or `USER_EXISTS`. */
+  readonly code: string;
+  /** The name of the violated constraint, or null. */
+  readonly constraint: string | null;
+}
+
+export interface RefusalOption {
+  /** Returns the `OperationError` that the client gets if this write is refused, or undefined for the usual error. */
+  readonly onRefusal?: (refusal: Refusal) => Error | undefined;
+}
+
 /** The methods of `db` that write one space. `add` and `upsert` return `WithId`, and the others return `Done`. */
 export interface Writes<Name extends SpaceName, WithId, Done> {
   /** Adds a row, with any nested child rows. In code that sees its own writes, resolves to the id of the row. */
-  add(row: NewRow<Name> & NewChildren<Name>): WithId;
+  add(row: NewRow<Name> & NewChildren<Name>, options?: OrIndex<RefusalOption>): WithId;
   /** Adds the row, or updates the stored row with the same unique key. `by` names the fields of that key; the default is the id. */
   upsert(
     row: NewRow<Name>,
-    options?: {
+    options?: RefusalOption & {
       /** The fields of the unique key that identifies the row. */
-      readonly by: keyof Row<Name> | readonly (keyof Row<Name>)[];
+      readonly by?: keyof Row<Name> | readonly (keyof Row<Name>)[];
     },
   ): WithId;
   /** Updates a row. The mutation changes nothing unless the row still has the `expected` values. `increment` adds to stored numbers. */
   update(
     id: Id<Name>,
     changes: Changes<Name> & ChildChanges<Name>,
-    options?: {
+    options?: RefusalOption & {
       /** The values that the stored row must still have: optimistic locking. */
       readonly expected?: Changes<Name>;
       /** The amounts to add to stored numbers. A negative amount subtracts. */
@@ -272,9 +298,9 @@ export interface Writes<Name extends SpaceName, WithId, Done> {
   /** Removes a row. The mutation changes nothing unless the row still has the `expected` values. */
   remove(
     id: Id<Name>,
-    options?: {
+    options?: RefusalOption & {
       /** The values that the stored row must still have: optimistic locking. */
-      readonly expected: Changes<Name>;
+      readonly expected?: Changes<Name>;
     },
   ): Done;
   /** Returns a random id, for a new row that other rows of the same transaction refer to. Only for generated ids and UUIDs. */

@@ -30,8 +30,8 @@ import { InputPaths, type PassedRow } from './input-paths.js';
 import { ReadBudget } from './read-budget.js';
 import { createReadMethods, type DatabaseContext } from './reads.js';
 import { markAsReported } from '../unhandled-rejections.js';
-import { warnOfRefusedWrite, type WriteCall } from './refused-writes.js';
-import { createWriteMethods, type ParentStep } from './writes.js';
+import { findNamedError, warnOfRefusedWrite, type WriteCall } from './refused-writes.js';
+import { createWriteMethods, type StepLinks } from './writes.js';
 
 /** What a function has asked for, to be applied in one transaction. */
 export type QueuedWork = ReturnType<StoreTransaction['toWrite']> & { readonly enqueued: readonly NewTask[] };
@@ -92,7 +92,7 @@ export class UnitOfWork {
       readsOwnWrites: this.#readsOwnWrites,
       codeKind: getCodeKind(operation),
       inputAt: this.#findInputPath,
-      onRefusal: (stepIndex, error) => this.#locateRefusal(error, this.#writeCalls[stepIndex]),
+      onRefusal: (stepIndex, error) => this.#explainRefusal(error, this.#writeCalls[stepIndex]),
       onStaleRead: (space) => reportStaleRead(operation, space),
     });
     this.#transaction = transaction;
@@ -117,9 +117,16 @@ export class UnitOfWork {
     return this.#inputPaths.findPath({ space: firstSpace, values: {} }, field);
   };
 
-  /** Says which of several writes was refused. A retry can lack the `call` for which the first attempt was refused. */
-  #locateRefusal(error: Error, call: WriteCall | undefined): void {
-    if (call === undefined) return;
+  /** Returns the error for a refused write. A retry can lack the `call` for which the first attempt was refused. */
+  #explainRefusal(error: Error, call: WriteCall | undefined): Error {
+    if (call === undefined) return error;
+    const named = findNamedError(this.#operation, call, error);
+    if (named === undefined) this.#locateRefusal(error, call);
+    return named ?? error;
+  }
+
+  /** Says which of several writes was refused. */
+  #locateRefusal(error: Error, call: WriteCall): void {
     const isOnlyWrite = call.position === 1 && this.#writeCalls.length <= 1;
     if (isOnlyWrite) return;
 
@@ -281,14 +288,13 @@ export class UnitOfWork {
       return this.#inputPaths.rewriteErrorPaths(call.row, parse);
     } catch (error) {
       // Any other error is logged with its stack.
-      if (error instanceof BadInputError) this.#locateRefusal(error, call);
-      throw error;
+      throw error instanceof BadInputError ? this.#explainRefusal(error, call) : error;
     }
   }
 
   /** Parses and queues a step, and returns its index. `parent` is the earlier step whose row this row refers to, if any. */
-  #addStep(row: PassedRow, parseStep: () => WriteStep, parent: ParentStep | undefined): number {
-    const call = { row, position: this.#writeCalls.length + 1, site: this.#writeSite };
+  #addStep(row: PassedRow, parseStep: () => WriteStep, { parent, onRefusal }: StepLinks): number {
+    const call = { row, position: this.#writeCalls.length + 1, site: this.#writeSite, onRefusal };
     const step = this.#parseStep(call, parseStep);
     const { name, writes: writableSpaces } = this.#operation;
     const isWritable = writableSpaces.some((space) => space.name === step.space.name);

@@ -6,6 +6,8 @@ export type Method = (...args: never[]) => unknown;
 const parameterCounts: Readonly<Record<string, number>> = {
   newId: 0,
   get: 2,
+  count: 2,
+  add: 2,
   update: 3,
   upsert: 2,
   remove: 2,
@@ -33,7 +35,7 @@ export function refuseExtraArguments(space: Space, name: string, method: Method)
 function isCalledByIteration([item, index, collection]: readonly unknown[], method: string): boolean {
   const parameterCount = countParameters(method);
   // `Array.from(ids, db.users.get)` passes two arguments: the item and its index.
-  if (collection === undefined) return (parameterCount < 2 || method === 'get') && typeof index === 'number';
+  if (collection === undefined) return parameterCount < 3 && typeof index === 'number';
 
   // `ids.map(db.users.get)` and `set.forEach(db.users.remove)` pass the collection as a third argument.
   if (parameterCount >= 3) return false;

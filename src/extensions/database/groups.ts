@@ -43,6 +43,7 @@ export interface GroupsOptions extends Readonly<Partial<Record<TotalKind | 'by',
 
 const sortValueNames = ['by', 'count', ...totalKinds];
 const optionNames = [
+  'isolation',
   'filter',
   'by',
   'timeZone',

@@ -47,7 +47,11 @@ interface SortField {
   readonly descending?: boolean;
 }
 
-interface GetOptions {
+interface ReadOptions {
+  readonly isolation?: unknown;
+}
+
+interface GetOptions extends ReadOptions {
   readonly derived?: unknown;
 }
 
@@ -71,10 +75,11 @@ export function createReadMethods(
   context: DatabaseContext,
   { operation, runRead, inputPaths }: ReadScope,
 ) {
-  const { spaces, store, plainRows } = context;
+  const { spaces, plainRows } = context;
   return {
     get: (givenId: unknown, options: GetOptions = {}) => {
-      assertKnownKeys(options, ['derived'], 'option of get');
+      assertKnownKeys(options, ['derived', 'isolation'], 'option of get');
+      const store = chooseStore(context, options);
       const derived = parseDerivedOption(space, options.derived);
       return runRead(readCosts.row, async () => {
         const passedRow = { space, values: { id: givenId } };
@@ -93,7 +98,9 @@ export function createReadMethods(
       return runRead(cost, () => findRows(space, options, context));
     },
 
-    count: (givenFilter: Input = {}) => {
+    count: (givenFilter: Input = {}, options: ReadOptions = {}) => {
+      assertKnownKeys(options, ['isolation'], 'option of count');
+      const store = chooseStore(context, options);
       const cost = readCosts.count + computeFilterArgumentCost(givenFilter, space, spaces);
       return runRead(cost, () => {
         warnOfPartialCount(operation, space);
@@ -102,14 +109,22 @@ export function createReadMethods(
       });
     },
 
-    groups: (options: GroupsOptions = {}) => {
+    groups: (options: GroupsOptions & ReadOptions = {}) => {
       const cost = readCosts.groups + computeFilterArgumentCost(options.filter, space, spaces);
       return runRead(cost, () => {
         warnOfPartialCount(operation, space);
-        return readGroups(space, options, context);
+        return readGroups(space, options, { spaces, store: chooseStore(context, options) });
       });
     },
   };
+}
+
+function chooseStore({ store }: DatabaseContext, { isolation }: ReadOptions): DatabaseContext['store'] {
+  if (isolation === undefined) return store;
+  if (isolation === 'none') return store.withoutIsolation();
+  throw new TypeError(
+    "The isolation of a read can only be 'none': leave it out for the isolation of the code",
+  );
 }
 
 /**
@@ -129,11 +144,22 @@ function warnOfPartialCount(operation: DatabaseUser, space: Space): void {
   );
 }
 
-const findOptionNames = ['filter', 'orderBy', 'descending', 'thenBy', 'first', 'after', 'offset', 'derived'];
+const findOptionNames = [
+  'filter',
+  'orderBy',
+  'descending',
+  'thenBy',
+  'first',
+  'after',
+  'offset',
+  'derived',
+  'isolation',
+];
 
 async function findRows(space: Space, options: FindOptions, context: DatabaseContext): Promise<Input[]> {
-  const { spaces, store, plainRows } = context;
+  const { spaces, plainRows } = context;
   assertKnownKeys(options, findOptionNames, 'option of find');
+  const store = chooseStore(context, options);
   const { filter = {}, orderBy = 'id', descending = false, thenBy = [], first, after, offset = 0 } = options;
   if (!Number.isInteger(offset) || (offset > 0 && after != null))
     throw new TypeError('offset must be an integer, and cannot be combined with after');

@@ -28,6 +28,7 @@ import {
   withPrintedDecimals,
 } from './inputs.js';
 import { withPresentProperties } from './plain-rows.js';
+import { parseRefusalHandler, type RefusalHandler } from './refused-writes.js';
 
 /*
  * The methods with which a project's custom mutation writes a space, such as `db.users.add`. They only validate their input and queue a
@@ -43,20 +44,31 @@ export interface ParentStep {
   readonly field: SpaceField;
 }
 
+/** What a step has beside its row. */
+export interface StepLinks {
+  /** Set only while children are written. */
+  readonly parent?: ParentStep | undefined;
+  /** The option of the call. It also holds for the children. */
+  readonly onRefusal?: RefusalHandler | undefined;
+}
+
 interface StepQueue {
   readonly spaces: readonly Space[];
   /** Queues the result of `parseStep`, and returns its index. `row` lets errors name the client's argument for a field. */
-  readonly addStep: (row: PassedRow, parseStep: () => WriteStep, parent: ParentStep | undefined) => number;
+  readonly addStep: (row: PassedRow, parseStep: () => WriteStep, links: StepLinks) => number;
 }
 
 interface WriteScope {
   readonly space: Space;
   readonly queue: StepQueue;
-  /** Set only while children are written. */
   readonly parent?: ParentStep;
 }
 
-interface WriteOptions {
+interface RefusalOption {
+  readonly onRefusal?: unknown;
+}
+
+interface WriteOptions extends RefusalOption {
   /** The values that the row must still have, for optimistic locking. */
   readonly expected?: Input;
   /** The amounts to add to stored numbers. */
@@ -82,17 +94,23 @@ const normalizeValues = (space: Space, given: Input): Input =>
 const toWritableValues = (space: Space, given: Input): Input =>
   withoutCopiedDerived(space, normalizeValues(space, given));
 
-function queueAdd({ space, queue, parent }: WriteScope, givenRow: Input): number {
+function queueAdd(
+  { space, queue, parent }: WriteScope,
+  givenRow: Input,
+  options: RefusalOption = {},
+): number {
+  assertKnownKeys(options, ['onRefusal'], 'option of add');
+  const onRefusal = parseRefusalHandler(options.onRefusal);
   const input = toWritableValues(space, givenRow);
   const { values, childRelations } = separateChildren(space, input, queue.spaces);
   const parseStep = () => {
     checkNewRow(space, values);
     return parseNewRow(space, values, space.names.one, parent?.field);
   };
-  const parentIndex = queue.addStep({ space, values: { ...values } }, parseStep, parent);
+  const parentIndex = queue.addStep({ space, values: { ...values } }, parseStep, { parent, onRefusal });
 
   for (const relation of childRelations) {
-    queueChildren(relation, { add: input[relation.name] }, { queue, parentIndex });
+    queueChildren(relation, { add: input[relation.name] }, { queue, parentIndex, onRefusal });
   }
   return parentIndex;
 }
@@ -103,6 +121,8 @@ function queueUpdate(
   givenChanges: Input,
   options: WriteOptions = {},
 ): void {
+  assertKnownKeys(options, ['expected', 'increment', 'onRefusal'], 'option of a write');
+  const onRefusal = parseRefusalHandler(options.onRefusal);
   const input = toWritableValues(space, givenChanges);
   const { values, childRelations } = separateChildren(space, input, queue.spaces);
   // The GraphQL API takes increments among the changes, but here they are an option. The error explains that difference.
@@ -114,7 +134,6 @@ function queueUpdate(
   const parseStep = (): WriteStep => {
     const path = space.names.one;
     const id = parsePassedId(space, givenId);
-    assertKnownKeys(options, ['expected', 'increment'], 'option of a write');
     checkValuesForRow(space, values, id);
     const changes = parseNewValues(space, values, path);
     const amounts = readIncrementOption(space, options, id);
@@ -125,21 +144,22 @@ function queueUpdate(
   const parentIndex = queue.addStep(
     { space, values: Object.assign({}, values, { id: givenId }) },
     parseStep,
-    parent,
+    { parent, onRefusal },
   );
 
   for (const relation of childRelations) {
-    queueChildren(relation, input[relation.name], { queue, parentIndex });
+    queueChildren(relation, input[relation.name], { queue, parentIndex, onRefusal });
   }
 }
 
 function queueUpsert(
   { space, queue, parent }: WriteScope,
   givenRow: Input,
-  options: { readonly by?: unknown } = {},
+  options: RefusalOption & { readonly by?: unknown } = {},
 ): number {
   const input = toWritableValues(space, givenRow);
-  assertKnownKeys(options, ['by'], 'option of an upsert');
+  assertKnownKeys(options, ['by', 'onRefusal'], 'option of an upsert');
+  const onRefusal = parseRefusalHandler(options.onRefusal);
   const uniqueKey = findUniqueKey(space, options.by);
 
   const parseStep = (): WriteStep => {
@@ -152,7 +172,7 @@ function queueUpsert(
     if (step === undefined) throw new TypeError('An upsert without a step');
     return step;
   };
-  return queue.addStep({ space, values: { ...input } }, parseStep, parent);
+  return queue.addStep({ space, values: { ...input } }, parseStep, { parent, onRefusal });
 }
 
 function queueRemove(
@@ -160,13 +180,14 @@ function queueRemove(
   givenId: unknown,
   options: WriteOptions = {},
 ): void {
+  assertKnownKeys(options, ['expected', 'onRefusal'], 'option of a write');
+  const onRefusal = parseRefusalHandler(options.onRefusal);
   const parseStep = (): WriteStep => {
     const id = parsePassedId(space, givenId);
-    assertKnownKeys(options, ['expected'], 'option of a write');
     const expected = parseExpectedOption(space, options, id);
     return { kind: 'remove', space, path: space.names.one, id, expected };
   };
-  queue.addStep({ space, values: { id: givenId } }, parseStep, parent);
+  queue.addStep({ space, values: { id: givenId } }, parseStep, { parent, onRefusal });
 }
 
 function parseExpectedOption(space: Space, options: WriteOptions, id: Id) {
@@ -210,7 +231,11 @@ function separateChildren(
 function queueChildren(
   { name, space, field }: ChildRelation,
   rowsByKind: unknown,
-  { queue, parentIndex }: { readonly queue: StepQueue; readonly parentIndex: number },
+  {
+    queue,
+    parentIndex,
+    onRefusal,
+  }: RefusalOption & { readonly queue: StepQueue; readonly parentIndex: number },
 ): void {
   assertKnownKeys(rowsByKind, childKinds, `list of ${name}`);
   const scope: WriteScope = { space, queue, parent: { place: parentIndex, field } };
@@ -219,9 +244,9 @@ function queueChildren(
     const rows: unknown = Reflect.get(rowsByKind, kind) ?? [];
     if (!Array.isArray(rows)) throw new TypeError(`${name} needs a list of rows to ${kind}`);
     for (const row of rows) {
-      if (kind === 'add') queueAdd(scope, row);
-      else if (kind === 'update') queueUpdate(scope, asObject(row)['id'], row);
-      else queueRemove(scope, asObject(row)['id']);
+      if (kind === 'add') queueAdd(scope, row, { onRefusal });
+      else if (kind === 'update') queueUpdate(scope, asObject(row)['id'], row, { onRefusal });
+      else queueRemove(scope, asObject(row)['id'], { onRefusal });
     }
   }
 }

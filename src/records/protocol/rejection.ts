@@ -198,8 +198,7 @@ function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
   if (createLimitError !== undefined) return createLimitError(max);
 
   const error = createStepError(rejection, write);
-  if (place != null && 'onRefusal' in write) write.onRefusal(place, error);
-  return error;
+  return place != null && 'onRefusal' in write ? write.onRefusal(place, error) : error;
 }
 
 function createStepError(rejection: Rejection, write: RejectedWrite): Error {

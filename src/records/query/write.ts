@@ -159,8 +159,8 @@ export interface StepLocator {
   readonly codeKind?: CodeKind;
   /** Names the inputs in errors. The default uses the paths of the steps. */
   readonly inputAt?: InputPathResolver;
-  /** Gets the error for a step that the leader has refused, before that error is thrown. */
-  readonly onRefusal?: (stepIndex: number, error: Error) => void;
+  /** Gets the error for a step that the leader has refused, and returns the error to throw. */
+  readonly onRefusal?: (stepIndex: number, error: Error) => Error;
 }
 
 /** Commits the steps that a client has given to generated mutations. */

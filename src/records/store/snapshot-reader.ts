@@ -47,7 +47,7 @@ export class SnapshotReader {
   read<Kind extends ReadKind>(read: Read<Kind>, operation: StoreOperation): Promise<ReadResults[Kind]>;
   async read(read: Read, operation: StoreOperation): Promise<Result> {
     const { reader } = this.#services;
-    if (selectsNoRows(read)) return reader.read(read, operation);
+    if (selectsNoRows(read) || operation.isUnchecked === true) return reader.read(read, operation);
     if (read.kind === 'page' && read.offset !== undefined) {
       if (read.offset > maxRepeatedRows) throw createLongScanError(read);
       return skipRows(read, (fromStart) => this.read<'page'>(fromStart, operation), {});
@@ -131,5 +131,7 @@ function toComparable({ space, fields = space.fields }: Read, result: Result): u
   if (result instanceof Row) return listValues(result);
   if (result === null || typeof result === 'number') return result;
   if ('rows' in result) return result.rows.map(listValues);
-  return result.map((group) => JSON.stringify(group, replaceBigInt)).toSorted();
+  // Some of these are getters, which the JSON of a group would lack.
+  const totals = result.map(({ by, count, sum, average, min, max }) => [by, count, sum, average, min, max]);
+  return totals.map((values) => JSON.stringify(values, replaceBigInt)).toSorted();
 }

@@ -187,6 +187,11 @@ export class Store {
     return { snapshot, openStore };
   }
 
+  /** Returns a store whose reads cause no conflict in serializable code. */
+  withoutIsolation(): Store {
+    return this.during(copyOperation(this.#operation, { isUnchecked: true }));
+  }
+
   /** Returns a store whose reads do not see the steps that its transaction gets from now on. */
   withoutLaterWrites(): Store {
     const { transaction } = this.#operation;
@@ -304,9 +309,11 @@ export class Store {
     read: Read<Kind>,
     operation: StoreOperation,
   ): Promise<ReadResults[Kind]> {
-    return (
-      operation.transaction?.read(read, operation.stepCount) ?? this.#services.reader.read(read, operation)
-    );
+    const { transaction, stepCount, isUnchecked } = operation;
+    if (transaction === undefined) return this.#services.reader.read(read, operation);
+    return isUnchecked === true
+      ? transaction.readUnchecked(read, stepCount)
+      : transaction.read(read, stepCount);
   }
 
   /** True if a rule can hide a field of the space from the caller. */

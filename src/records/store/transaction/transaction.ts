@@ -243,6 +243,24 @@ export class StoreTransaction {
     return this.#readAhead === null ? serve() : this.#readAhead.track(read, serve);
   }
 
+  /** Like `read`, but logs nothing for the commit, unless the steps can change the result: the code then sees what it will store. */
+  readUnchecked<Kind extends ReadKind>(read: Read<Kind>, stepCount?: number): Promise<ReadResults[Kind]>;
+  async readUnchecked(read: Read, stepCount = this.steps.length): Promise<ReadResults[ReadKind]> {
+    if (this.#failure !== null || this.#canStepsChange(read, stepCount)) return this.read(read, stepCount);
+    const { services, operation } = this.#scope;
+    const result = await services.reader.read(read, operation);
+    this.#readRows.add(read, result);
+    return result;
+  }
+
+  #canStepsChange(read: Read, stepCount: number): boolean {
+    const pending = this.#pending;
+    if (pending.canChangeRelatedRows(read, stepCount)) return true;
+    const isPlainRow = read.kind === 'row' && read.viewpoint === undefined;
+    if (isPlainRow) return pending.chooseForRow(read.space, read.id, stepCount) !== null;
+    return pending.canChangeSpace(read.space, stepCount);
+  }
+
   async #serve(read: Read, stepCount: number): Promise<ReadResults[ReadKind]> {
     if (this.#options.readsOwnWrites) {
       if (this.#failure !== null) throw this.#failure.error;
@@ -445,9 +463,9 @@ export class StoreTransaction {
   #sendDryRun({ hasAllSteps, ...parts }: DryRun) {
     const { services, access, permissions, operation } = this.#scope;
     const { spaces, codeKind, inputAt, keepsTimes = false } = this.#options;
-    const onRefusal = (stepIndex: number, error: Error): void => {
+    const onRefusal = (stepIndex: number, error: Error): Error => {
       this.#logRefusedReads(parts.reads);
-      this.#options.onRefusal(stepIndex, error);
+      return this.#options.onRefusal(stepIndex, error);
     };
     const write: DryRunWrite = {
       mode: 'dryRun',

@@ -10,12 +10,12 @@ export type PlainRow = Values & { readonly id: Id };
 export interface Table {
   get(id: Id, options?: Values): Promise<PlainRow | null>;
   find(options?: Values): Promise<PlainRow[]>;
-  count(filter?: Values): Promise<number>;
+  count(filter?: Values, options?: Values): Promise<number>;
   groups(options: Values): Promise<readonly Values[]>;
-  add(row: Values): Promise<Id>;
+  add(row: Values, options?: Values): Promise<Id>;
   upsert(row: Values, options?: Values): Promise<Id>;
   update(id: Id, changes: Values, options?: Values): Promise<void>;
-  remove(id: Id): Promise<void>;
+  remove(id: Id, options?: Values): Promise<void>;
 }
 
 export type Script<Name extends string> = (db: Readonly<Record<Name, Table>>) => unknown;
