@@ -33,6 +33,7 @@ import type { LocalNodeControl } from './http/local-nodes.js';
 import { createHttpServer } from './http/server.js';
 import type { HttpSettings } from './http/settings.js';
 import type { LogOutput } from './observability/log-output.js';
+import { ExpensiveOperations } from './observability/expensive-operations.js';
 import type { Metrics } from './observability/metrics.js';
 import { logRefusals } from './observability/refusal-log.js';
 import { logOperations } from './observability/operation-log.js';
@@ -164,7 +165,8 @@ export async function createGateway(
   const operationLog = logOperations({ logger, clock, slowMs: settings.slowOperationMs });
   const observers = [metrics?.operations, tracing?.operations, operationLog];
 
-  const attemptObservers = [metrics?.attempts, tracing?.attempts].filter(
+  const expensiveOperations = new ExpensiveOperations(clock);
+  const attemptObservers = [metrics?.attempts, tracing?.attempts, expensiveOperations].filter(
     (observer) => observer !== undefined,
   );
   const tasks: TaskRunner = new TaskRunner({
@@ -186,6 +188,7 @@ export async function createGateway(
     localNodes,
     developmentTokens,
     taskRunner: tasks,
+    expensiveOperations,
     getIdempotencyTtlMs: () => configWatcher.cluster.timing.idempotencyTtlMs,
     authenticator: combineAuthenticators(
       { tokens: tokenAuthenticator, development: developmentTokens, warn: warnOfRequest },

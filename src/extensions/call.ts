@@ -1,7 +1,7 @@
 import { GraphQLError } from 'graphql';
 import type { Identity } from '../auth/identity.js';
 import { runWithTimeout, type Clock } from '../base/clock.js';
-import type { ObservedConflict } from '../observability/operation-observer.js';
+import type { ContentionObserver } from '../observability/operation-observer.js';
 import type { RecordContext } from '../records/context.js';
 import type { Store } from '../records/store/store.js';
 import { OperationError, type Caller } from './api.js';
@@ -18,7 +18,7 @@ export interface CustomOperationContext extends RecordContext {
   readonly clock: Clock;
   /** Shared by all mutations and routes, because they can conflict over the same rows. */
   readonly contention: Contention;
-  readonly tracker: { reportConflict(conflict: ObservedConflict): void };
+  readonly tracker: ContentionObserver;
 }
 
 /** The context of one call of a custom operation. */

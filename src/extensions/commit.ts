@@ -129,7 +129,7 @@ export async function commitCall<Value, Outcome>(
     clock,
     deadlineAt,
     signal,
-    onConflict: (conflict) => tracker.reportConflict(conflict),
+    observer: tracker,
   });
 }
 

@@ -1,7 +1,9 @@
 import { performance } from 'node:perf_hooks';
 import { OperationTypeNode, type GraphQLFormattedError, type OperationDefinitionNode } from 'graphql';
 import type { Clock } from '../base/clock.js';
+import { ContentionTally } from '../observability/contention-tally.js';
 import type {
+  ContentionObserver,
   ObservedConflict,
   ObservedLiveRun,
   ObservedOperation,
@@ -28,7 +30,7 @@ interface OperationTrackerOptions extends Pick<ObservedOperation, 'requestId' | 
 const noCodes: readonly string[] = [];
 
 /** Records the progress of one GraphQL operation, and reports it to the observers: logs, metrics and traces. */
-export class OperationTracker implements ObservedOperation, ReadObserver {
+export class OperationTracker implements ObservedOperation, ReadObserver, ContentionObserver {
   readonly requestId: string;
   readonly subject: string;
   readonly transport: OperationTransport;
@@ -45,6 +47,7 @@ export class OperationTracker implements ObservedOperation, ReadObserver {
   isAdmitted = false;
   /** The idempotency keys of a mutation, once they are checked. Null for other operations. */
   idempotencyKeys: IdempotencyKeys | null = null;
+  contention: ContentionTally | undefined;
   readonly #clock: Clock;
   readonly #observers: readonly OperationObserver[];
   readonly #idleMsAtStart = performance.nodeTiming.idleTime;
@@ -86,7 +89,14 @@ export class OperationTracker implements ObservedOperation, ReadObserver {
   }
 
   reportConflict(conflict: ObservedConflict): void {
+    this.contention ??= new ContentionTally();
+    if (conflict.outcome === 'repeated') this.contention.addConflict(conflict.space);
     for (const observer of this.#observers) observer.conflicted?.(this, conflict);
+  }
+
+  reportTurnWait(space: string, durationMs: number): void {
+    this.contention ??= new ContentionTally();
+    this.contention.addTurnWait(space, durationMs);
   }
 
   /** Reports the number of rows that a read has examined in a Tarantool space. */

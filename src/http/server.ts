@@ -30,6 +30,8 @@ export interface HttpServerOptions extends Omit<ContextOptions, 'requestTimeoutM
   readonly developmentTokens?: DevelopmentTokens | null;
   /** Gives the console access to the tasks. */
   readonly taskRunner?: ConsoleTasks;
+  /** Gets the costs of requests. Pass it to add those of tasks. */
+  readonly expensiveOperations?: ExpensiveOperations;
 }
 
 export interface HttpServer {
@@ -119,7 +121,7 @@ function createTransports(
   const { clock, logger, rateLimit, trustedManifest } = options;
   const { authenticator = allowAll, localNodes = null } = options;
   const rateLimiter = rateLimit === 0 ? null : new RateLimiter(rateLimit, clock);
-  const expensiveOperations = new ExpensiveOperations(clock);
+  const { expensiveOperations = new ExpensiveOperations(clock) } = options;
   const api = new ServedApi({
     ...options,
     observers: [...(options.observers ?? []), expensiveOperations],

@@ -7,6 +7,7 @@ import {
 } from 'graphql';
 import type { Clock } from '../base/clock.js';
 import { getOperationKind } from '../base/operation-kind.js';
+import type { ContentionTally } from './contention-tally.js';
 import type {
   ObservedLiveRun,
   ObservedOperation,
@@ -15,6 +16,7 @@ import type {
   OperationResult,
   ReadDescription,
 } from './operation-observer.js';
+import type { AttemptObserver, BegunAttempt, EndedAttempt } from './task-source.js';
 
 /** The totals of the runs of live queries. */
 export interface LiveCost {
@@ -28,9 +30,16 @@ export interface LiveCost {
   readonly needlessRunsBySpace: Record<string, number>;
 }
 
-/** The totals of the GraphQL operations with one signature. Subscriptions and live queries have no count and no duration. */
+/** What other writes have cost custom code. */
+export interface ContentionCost {
+  turnWaitMs: number;
+  /** For each space, the number of runs that its changes have wasted. */
+  readonly conflictsBySpace: Record<string, number>;
+}
+
+/** The totals of the operations with one signature. Subscriptions and live queries have no count and no duration. */
 export interface OperationCost {
-  /** The text of the operation without any values: `query Staff { employees(filter) { totalCount } }`. */
+  /** The text of the operation without any values: `query Staff { employees(filter) { totalCount } }`, `route hook` or `task mail`. */
   readonly signature: string;
   count: number;
   totalMs: number;
@@ -40,6 +49,8 @@ export interface OperationCost {
   largestRead: ReadDescription | null;
   /** Null unless the operation is a live query. */
   live: LiveCost | null;
+  /** Null unless custom code has met other writes. */
+  contention: ContentionCost | null;
 }
 
 type CostsBySignature = Map<string, OperationCost>;
@@ -61,7 +72,7 @@ const maxListedOperations = 20;
 const rowsPerMs = 1_000;
 
 /** Sums up the costs of the recent operations of this gateway. It keeps no literals, aliases, variables or identities of users. */
-export class ExpensiveOperations implements OperationObserver {
+export class ExpensiveOperations implements OperationObserver, AttemptObserver {
   readonly #clock: Clock;
   readonly #signatureCache = new WeakMap<OperationDefinitionNode, string>();
   /** A ring buffer, indexed by the number of the period modulo `keptPeriods`. */
@@ -72,20 +83,22 @@ export class ExpensiveOperations implements OperationObserver {
   }
 
   /** Adds a finished database read to the cost of its operation. */
-  readEnded({ definition }: ObservedOperation, read: ObservedRead): void {
-    if (definition === null) return;
+  readEnded(operation: ObservedOperation, read: ObservedRead): void {
+    const signature = this.#findSignature(operation);
+    if (signature === null) return;
 
-    const cost = this.#getOrAddCurrentCost(definition);
+    const cost = this.#getOrAddCurrentCost(signature);
     cost.rowsExamined += read.rowsExamined;
     if (exceedsLargestRead(read, cost)) cost.largestRead = read.describe();
   }
 
-  liveRunEnded({ definition }: ObservedOperation, { outcome, cause, durationMs }: ObservedLiveRun): void {
-    if (definition === null) return;
+  liveRunEnded(operation: ObservedOperation, { outcome, cause, durationMs }: ObservedLiveRun): void {
+    const signature = this.#findSignature(operation);
+    if (signature === null) return;
 
     const isNeedless = outcome !== 'changed';
     const runsBySpace = cause === null ? {} : { [cause]: 1 };
-    addToLiveCost(this.#getOrAddCurrentCost(definition), {
+    addToLiveCost(this.#getOrAddCurrentCost(signature), {
       runs: 1,
       needlessRuns: isNeedless ? 1 : 0,
       totalMs: durationMs,
@@ -95,17 +108,21 @@ export class ExpensiveOperations implements OperationObserver {
     });
   }
 
-  /** Adds the duration of a query or a mutation, unless it was rejected before its execution. */
-  completed({ definition, isAdmitted, queuedMs }: ObservedOperation, { durationMs }: OperationResult): void {
-    if (!isAdmitted || definition === null) return;
-    if (getOperationKind(definition) === OperationTypeNode.SUBSCRIPTION) return;
+  /** Adds the duration of a query, a mutation or a route, unless it was rejected before its execution. */
+  completed(operation: ObservedOperation, { durationMs }: OperationResult): void {
+    const { definition, isAdmitted, queuedMs, contention } = operation;
+    if (!isAdmitted) return;
+    if (definition !== null && getOperationKind(definition) === OperationTypeNode.SUBSCRIPTION) return;
 
-    const cost = this.#getOrAddCurrentCost(definition);
-    cost.count += 1;
+    const signature = this.#findSignature(operation);
     // The wait before its start does not depend on the operation.
-    const ownMs = durationMs - queuedMs;
-    cost.totalMs += ownMs;
-    cost.maxMs = Math.max(cost.maxMs, ownMs);
+    if (signature !== null) addCall(this.#getOrAddCurrentCost(signature), durationMs - queuedMs, contention);
+  }
+
+  /** Returns the function that adds an attempt at a task. */
+  began({ name }: BegunAttempt): (ended: EndedAttempt) => void {
+    return ({ durationMs, contention }) =>
+      addCall(this.#getOrAddCurrentCost(`task ${name}`), durationMs, contention);
   }
 
   /** Forgets the largest reads, whose plans and missing indexes a new declaration can outdate. */
@@ -136,14 +153,16 @@ export class ExpensiveOperations implements OperationObserver {
   }
 
   /** Returns the entry of an operation in the current period. At the limit of entries, a new entry replaces the cheapest entry. */
-  #getOrAddCurrentCost(definition: OperationDefinitionNode): OperationCost {
-    const signature = this.#getSignature(definition);
+  #getOrAddCurrentCost(signature: string): OperationCost {
     const { costs } = this.#getOrStartCurrentPeriod();
     if (costs.size >= maxSignaturesPerPeriod && !costs.has(signature)) removeCheapest(costs);
     return getOrAddCost(costs, signature);
   }
 
-  #getSignature(definition: OperationDefinitionNode): string {
+  /** Returns null for a request whose document is invalid. */
+  #findSignature({ definition, route }: ObservedOperation): string | null {
+    if (route != null) return `route ${route.name}`;
+    if (definition === null) return null;
     let signature = this.#signatureCache.get(definition);
     if (signature === undefined) {
       signature = printSignature(definition);
@@ -182,6 +201,22 @@ function addToTotal(total: OperationCost, cost: OperationCost): void {
     total.largestRead = cost.largestRead;
   }
   if (cost.live !== null) addToLiveCost(total, cost.live);
+  if (cost.contention !== null) addToContentionCost(total, cost.contention);
+}
+
+function addCall(cost: OperationCost, durationMs: number, contention: ContentionTally | undefined): void {
+  cost.count += 1;
+  cost.totalMs += durationMs;
+  cost.maxMs = Math.max(cost.maxMs, durationMs);
+  if (contention === undefined || contention.lastSpace === null) return;
+  const conflictsBySpace = Object.fromEntries(contention.conflictsBySpace);
+  addToContentionCost(cost, { turnWaitMs: contention.turnWaitMs, conflictsBySpace });
+}
+
+function addToContentionCost(cost: OperationCost, added: ContentionCost): void {
+  cost.contention ??= { turnWaitMs: 0, conflictsBySpace: createCounts() };
+  cost.contention.turnWaitMs += added.turnWaitMs;
+  addCounts(cost.contention.conflictsBySpace, added.conflictsBySpace);
 }
 
 function addToLiveCost(cost: OperationCost, added: LiveCost): void {
@@ -228,6 +263,7 @@ function getOrAddCost(costs: CostsBySignature, signature: string): OperationCost
     rowsExamined: 0,
     largestRead: null,
     live: null,
+    contention: null,
   };
   costs.set(signatureCopy, cost);
   return cost;

@@ -68,12 +68,13 @@ export function createMetrics(
     },
     () => [{ value: logOutput.dropped }],
   );
-  const taskMetrics = observeTasks(registry, tasks);
+  const operations = observeOperations(registry, errorCodes);
+  const taskMetrics = observeTasks(registry, tasks, operations);
   const refreshHistory = observeHistory(registry, readHistoryReach);
 
   return {
     contentType: registry.contentType,
-    operations: observeOperations(registry, errorCodes),
+    operations,
     attempts: taskMetrics,
     async text() {
       await Promise.all([taskMetrics.refresh(), refreshHistory()]);

@@ -60,7 +60,12 @@ export function logOperations({ logger, clock, slowMs }: OperationLogOptions): O
 
     conflicted(operation, { name, space, outcome }) {
       if (outcome !== 'failed') return;
-      const buildDetails = () => ({ ...describeOperation(operation), customOperation: name, space });
+      const buildDetails = () => ({
+        ...describeOperation(operation),
+        customOperation: name,
+        space,
+        ...operation.contention?.describe(),
+      });
       logOperation('warn', buildDetails, conflictMessage);
     },
 
@@ -124,9 +129,13 @@ export function describeOperation(operation: ObservedOperation): object {
   };
 }
 
-const describeResult = ({ queuedMs }: ObservedOperation, { durationMs, codes }: OperationResult): object => ({
+const describeResult = (
+  { queuedMs, contention }: ObservedOperation,
+  { durationMs, codes }: OperationResult,
+): object => ({
   durationMs: Math.round(durationMs * 10) / 10,
   ...(queuedMs >= minLoggedQueueMs && { beforeStartMs: Math.round(queuedMs) }),
+  ...contention?.describe(),
   codes,
 });
 

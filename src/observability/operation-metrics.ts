@@ -1,7 +1,7 @@
 import { OperationTypeNode } from 'graphql';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import { getOperationKind } from '../base/operation-kind.js';
-import { wideWatchReasons, type OperationObserver } from './operation-observer.js';
+import { wideWatchReasons, type ObservedConflict, type OperationObserver } from './operation-observer.js';
 import { addCounter, SeriesCache, durationBuckets, metricPrefix } from './prometheus.js';
 
 /** `unknown` if the operation was rejected before its type was known. */
@@ -10,6 +10,8 @@ type KindLabel = OperationTypeNode | 'route' | 'unknown';
 export interface OperationMetrics extends OperationObserver {
   /** Starts the counters of more error codes at 0. A reloaded configuration can bring new codes. */
   addErrorCodes(codes: readonly string[]): void;
+  /** Counts conflicts that belong to no request. */
+  countConflicts(conflict: ObservedConflict, count: number): void;
 }
 
 /**
@@ -20,6 +22,10 @@ export interface OperationMetrics extends OperationObserver {
 export function observeOperations(registry: Registry, errorCodes: readonly string[]): OperationMetrics {
   const { operations, durations, subscriptions, errors, mutations, repetitions, conflicts } =
     registerMetrics(registry);
+  function countConflicts({ name: operation, space, outcome }: ObservedConflict, count: number): void {
+    conflicts.inc({ operation, space, outcome }, count);
+    if (outcome === 'repeated') repetitions.inc({ operation }, count);
+  }
   const routeResponses = registerRouteResponses(registry);
   const { liveRuns, wideWatches } = registerLiveMetrics(registry);
   const countExaminedRows = registerExaminedRowsCounter(registry);
@@ -52,10 +58,8 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
     examined: countExaminedRows,
     liveRunEnded: (_operation, { outcome }) => liveRuns[outcome].inc(),
     watchedWidely: (space, reason) => wideWatches.inc({ space, reason }),
-    conflicted(_operation, { name: operation, space, outcome }) {
-      conflicts.inc({ operation, space, outcome });
-      if (outcome === 'repeated') repetitions.inc({ operation });
-    },
+    conflicted: (_operation, conflict) => countConflicts(conflict, 1),
+    countConflicts,
     requestRejected: (code) => errors.inc({ code }),
     completed({ transport, definition, route, isAdmitted }, { codes, durationMs }) {
       let kind: KindLabel = definition === null ? 'unknown' : getOperationKind(definition);
@@ -118,7 +122,7 @@ function registerMetrics(registry: Registry) {
   });
   const conflicts = new Counter({
     name: `${metricPrefix}conflicts_total`,
-    help: 'Conflicts of custom code, which has repeated its run or failed with CONFLICT',
+    help: 'Conflicts of a mutation, query, route or task, which has repeated its run or failed with CONFLICT',
     labelNames: ['operation', 'space', 'outcome'],
     registers: [registry],
   });

@@ -1,4 +1,5 @@
 import type { OperationDefinitionNode } from 'graphql';
+import type { ContentionTally } from './contention-tally.js';
 
 /** Request headers, of which `traceparent` and `tracestate` name a trace (https://www.w3.org/TR/trace-context/). */
 export type TraceContext = Readonly<Record<string, string | string[] | undefined>>;
@@ -31,6 +32,8 @@ export interface ObservedOperation {
   readonly route?: ObservedRoute | null;
   /** True once the operation has passed every check, such as limits and permissions, and may be executed. */
   readonly isAdmitted: boolean;
+  /** Absent unless its custom code has met other writes. */
+  readonly contention?: ContentionTally | undefined;
 }
 
 export interface OperationResult {
@@ -130,4 +133,10 @@ export interface ObservedConflict {
   readonly space: string;
   /** The code runs again, or its client gets CONFLICT. */
   readonly outcome: 'repeated' | 'failed';
+}
+
+/** Hears what other writes cost the custom code of one operation. */
+export interface ContentionObserver {
+  reportConflict(conflict: ObservedConflict): void;
+  reportTurnWait(space: string, durationMs: number): void;
 }

@@ -1,8 +1,10 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
+import type { OperationMetrics } from './operation-metrics.js';
 import { addGauge, type MetricSample, metricPrefix } from './prometheus.js';
 import {
   type AttemptObserver,
   attemptOutcomes,
+  type EndedAttempt,
   type ObservedTaskKind,
   type ObservedTaskQueue,
   type TaskSource,
@@ -82,8 +84,26 @@ function addQueueGauges(registry: Registry, getQueues: () => readonly ObservedTa
   );
 }
 
+type ConflictCounter = Pick<OperationMetrics, 'countConflicts'>;
+
+function countConflicts(
+  counter: ConflictCounter,
+  name: string,
+  { result, contention }: Omit<EndedAttempt, 'durationMs'>,
+): void {
+  for (const [space, count] of contention.conflictsBySpace) {
+    const hasFailed = result.failure?.code === 'CONFLICT' && space === contention.lastSpace;
+    counter.countConflicts({ name, space, outcome: 'repeated' }, hasFailed ? count - 1 : count);
+    if (hasFailed) counter.countConflicts({ name, space, outcome: 'failed' }, 1);
+  }
+}
+
 /** Adds the metrics of the stored tasks, and of the attempts of this gateway. A project without tasks has no series. */
-export function observeTasks(registry: Registry, source: TaskSource): TaskMetrics {
+export function observeTasks(
+  registry: Registry,
+  source: TaskSource,
+  conflicts: ConflictCounter,
+): TaskMetrics {
   let queues: readonly ObservedTaskQueue[] = [];
   addQueueGauges(registry, () => queues);
 
@@ -104,7 +124,8 @@ export function observeTasks(registry: Registry, source: TaskSource): TaskMetric
   return {
     began:
       ({ name }) =>
-      ({ durationMs, result }) => {
+      ({ durationMs, result, contention }) => {
+        countConflicts(conflicts, name, { result, contention });
         attempts.inc({ task: name, outcome: result.outcome });
         durations.observe({ task: name }, durationMs / 1_000);
       },

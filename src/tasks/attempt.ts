@@ -1,4 +1,5 @@
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
+import { ContentionTally } from '../observability/contention-tally.js';
 import type { ClaimedTask, Forwarding, QueueReply, TaskFailure } from '../records/protocol/task-calls.js';
 import type { ReadLog } from '../records/query/read.js';
 import { LeaseLostError, TaskForwardedError, type RowCounts } from '../records/query/tasks.js';
@@ -33,6 +34,7 @@ export type AttemptResult =
 export class Attempt {
   /** The rows that a task with `each` has set aside in this attempt. */
   readonly failedRows: RowFailure[] = [];
+  readonly contention = new ContentionTally();
   readonly #task: ClaimedTask;
   #context: AttemptContext;
   readonly #aborted = new AbortController();
@@ -42,7 +44,7 @@ export class Attempt {
   constructor(task: ClaimedTask, kind: TaskKind, scope: AttemptScope) {
     this.#task = task;
     this.#renewedAt = scope.clock.now();
-    this.#context = { ...scope, task, kind, signal: this.#aborted.signal };
+    this.#context = { ...scope, task, kind, signal: this.#aborted.signal, contention: this.contention };
   }
 
   /** Never rejects. */
@@ -95,7 +97,7 @@ export class Attempt {
     const { clock } = this.#context;
     const calledAt = clock.now();
     const work = await call();
-    return work && { work, durationMs: clock.now() - calledAt, repeat: call };
+    return work && { work, durationMs: clock.now() - calledAt, repeat: () => this.#finishCall(call) };
   }
 
   /** Completes the task of a row that is gone, or whose tracked task is canceled. */

@@ -37,7 +37,7 @@ export function describeFailure(thrown: unknown): TaskFailure {
   if (thrown instanceof ReadsChangedError)
     return {
       code: 'CONFLICT',
-      message: `Another write has changed the ${thrown.read.space.name} that the task has read. If this repeats, keep the task below one second, or write with increment under isolation: 'none'`,
+      message: `Other writes kept changing the ${thrown.read.space.name} that the task has read. Keep the task below one second, give its searches isolation: 'none', or write with increment`,
     };
 
   const { code, extensions, name, cause } = asObject(thrown);

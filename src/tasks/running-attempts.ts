@@ -1,4 +1,5 @@
 import { formatQuantity } from '../base/quantities.js';
+import type { ContentionTally } from '../observability/contention-tally.js';
 import type { Log } from '../observability/log.js';
 import type { ClaimedTask } from '../records/protocol/task-calls.js';
 import { Attempt, type AttemptResult } from './attempt.js';
@@ -14,6 +15,7 @@ export interface AttemptReport {
   readonly durationMs: number;
   readonly result: AttemptResult;
   readonly failedRows: readonly RowFailure[];
+  readonly contention: ContentionTally;
 }
 
 /** Follows the attempts of a gateway, for metrics and traces. No function may throw. */
@@ -63,6 +65,7 @@ export class RunningAttempts {
         durationMs: served.clock.now() - startedAt,
         result,
         failedRows: attempt.failedRows,
+        contention: attempt.contention,
       };
       this.#endings.delete(attempt);
       this.#logFailedRows(report);

@@ -6,10 +6,11 @@ import { PlainRows } from '../extensions/database/plain-rows.js';
 import type { ProjectFunction } from '../extensions/declaration.js';
 import type { KeptCaller } from '../extensions/tasks/kept-caller.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
+import type { ContentionTally } from '../observability/contention-tally.js';
 import type { Space } from '../records/model/space.js';
 import type { ClaimedTask } from '../records/protocol/task-calls.js';
 import type { Input } from '../records/query/inputs.js';
-import type { ReadLog, SeenRead } from '../records/query/read.js';
+import { type ReadLog, ReadsChangedError, type SeenRead } from '../records/query/read.js';
 import type { TaskCompletion } from '../records/query/tasks.js';
 import type { LeaderTurn } from '../records/query/write.js';
 import type { StoreCaller } from '../records/store/access.js';
@@ -34,6 +35,7 @@ export interface AttemptContext extends AttemptScope {
   readonly caller?: { readonly kept: KeptCaller; readonly restored: StoreCaller };
   /** Aborts when the attempt has lost its task, or the gateway stops. */
   readonly signal: AbortSignal;
+  readonly contention: ContentionTally;
 }
 
 /** What a task commits. */
@@ -143,6 +145,7 @@ export async function commitTask(
     const { refusedRows = 0 } = await openStore().write({ ...write, reads: readsAndChecks }, key, name);
     return refusedRows;
   } catch (error) {
+    if (error instanceof ReadsChangedError) context.contention.addConflict(error.read.space.name);
     const obstacle = findCheckObstacle(error, filterChecks);
     if (obstacle === null) throw error;
     // The leader has stored its refusal under the first key.

@@ -6,9 +6,9 @@ import type { LeaderTurn } from '../records/query/write.js';
 import { type AttemptContext, commitTask, type TaskWork } from './task-call.js';
 
 /*
- * Keeps a serializable task from starving on a busy row. If the leader refuses the commit of a task that is being retried, it holds the
- * rows of that commit for one more call of the function: write/turns.lua. Unlike a mutation, a task gets no further calls before its
- * next pause, because each call repeats its outside effects.
+ * A conflict does not end the attempt of a serializable task. When the leader refuses a commit, it holds the rows of that commit for
+ * another call of the function (write/turns.lua), which is made at once. A task takes no turn in its gateway: mutations would wait there
+ * for as long as its function runs, which can be minutes.
  */
 
 /** The function of a task has returned, and its work is not committed yet. */
@@ -16,47 +16,54 @@ export interface FinishedCall {
   readonly work: TaskWork;
   readonly durationMs: number;
   /** Calls the function again. Resolves to undefined if the row of the task is gone. */
-  readonly repeat: () => Promise<TaskWork | undefined>;
+  readonly repeat: () => Promise<FinishedCall | undefined>;
 }
 
 /** Where a commit is applied. */
 type CommitPlace = Pick<TaskCompletion, 'bucket' | 'isForwarded'>;
 
-/** Other writes wait for less than a second, so a slower function would lose again. */
+/** Other writes wait for less than a second, so a slower function would lose again, and repeat its outside effects in vain. */
 const maxCallMs = 1_000;
+/** With its rows held, a call loses only to rows that enter its lists, and to the calls whose turns have come earlier. */
+const maxCalls = 20;
 
-function requestTurn({ task }: AttemptContext, { work, durationMs }: FinishedCall): LeaderTurn | undefined {
+/** Returns undefined if a conflict ends the attempt. */
+function requestTurn({ work, durationMs }: FinishedCall, gatewayId: string): LeaderTurn | undefined {
   const { reads, toClaim } = work;
-  const isRetry = task.attempt - (task.each?.earlier_attempts ?? 0) > 1;
-  if (!isRetry || durationMs > maxCallMs || reads.length === 0 || toClaim === undefined) return undefined;
-  return {
-    // No gateway orders a task among its calls, so the leader must.
-    gatewayId: randomUUID(),
-    claims: collectClaims(reads, toClaim),
-    holdsRows: true,
-    durationMs: toLeaderTurnMs(durationMs),
-  };
+  if (durationMs > maxCallMs || reads.length === 0 || toClaim === undefined) return undefined;
+  const claims = collectClaims(reads, toClaim);
+  return { gatewayId, claims, holdsRows: true, durationMs: toLeaderTurnMs(durationMs) };
 }
 
-/** Commits the work of a call, or that of its repetition during a turn. Rejects like `commitTask`, or with the error of the function. */
+/** Commits the work of a call, or that of a repetition. Rejects like `commitTask`, or with the error of the function. */
 export async function commitInTurn(
   context: AttemptContext,
-  call: FinishedCall,
+  firstCall: FinishedCall,
   place: CommitPlace,
 ): Promise<void> {
-  const turn = requestTurn(context, call);
-  try {
-    await commitTask(context, { turn, ...call.work }, place);
-  } catch (conflict) {
-    if (turn === undefined || !(conflict instanceof ReadsChangedError)) throw conflict;
-    const work = await call.repeat();
-    if (work === undefined) throw conflict;
-
-    // This commit ends the turn, and asks for no further one.
-    const lastTurn = { ...turn, holdsRows: false, durationMs: 0 };
-    await commitTask(context, { turn: lastTurn, ...work }, place).catch((error: unknown) => {
+  const { clock, contention } = context;
+  // No gateway orders a task among its calls, so the leader must.
+  const gatewayId = randomUUID();
+  let call = firstCall;
+  let conflict: ReadsChangedError | undefined;
+  for (let callCount = 1; ; callCount++) {
+    const turn = callCount < maxCalls ? requestTurn(call, gatewayId) : undefined;
+    // A last commit ends the turn of an earlier refusal, and asks for no further one.
+    const lastTurn = conflict && { gatewayId, claims: new Map(), holdsRows: false, durationMs: 0 };
+    const sentAt = clock.now();
+    try {
+      await commitTask(context, { turn: turn ?? lastTurn, ...call.work }, place);
+      return;
+    } catch (error) {
       // An attempt writes to one shard only.
-      throw error instanceof TaskForwardedError ? conflict : error;
-    });
+      if (error instanceof TaskForwardedError) throw conflict ?? error;
+      if (turn === undefined || !(error instanceof ReadsChangedError)) throw error;
+      conflict = error;
+    }
+
+    contention.addTurnWait(conflict.read.space.name, clock.now() - sentAt);
+    const repetition = await call.repeat();
+    if (repetition === undefined) throw conflict;
+    call = repetition;
   }
 }

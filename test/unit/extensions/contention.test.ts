@@ -89,7 +89,7 @@ async function call(
     clock,
     deadlineAt,
     signal,
-    onConflict: (conflict) => conflicts.push(conflict),
+    observer: { reportConflict: (conflict) => conflicts.push(conflict), reportTurnWait() {} },
   }).then(
     () => clock.now() - calledAt,
     (error) => error.code ?? error.name,
@@ -193,7 +193,10 @@ test('a call that is timed out during its wait for a turn ends as a conflict', a
     throw new OperationDeadlineError(writer.name);
   }
   const options = { name: writer.name, idempotencyKey: 'late', contention, clock, deadlineAt };
-  const calling = runSerializable(runUntilLateTimer, { ...options, onConflict: () => {} });
+  const calling = runSerializable(runUntilLateTimer, {
+    ...options,
+    observer: { reportConflict() {}, reportTurnWait() {} },
+  });
   await expect(calling).rejects.toMatchObject({ code: 'CONFLICT' });
 });
 

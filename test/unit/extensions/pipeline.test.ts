@@ -85,7 +85,13 @@ async function deposit(name: string, pauseMs = 0): Promise<number> {
       },
     };
   }
-  const options = { name, idempotencyKey: crypto.randomUUID(), contention, clock, onConflict: () => {} };
+  const options = {
+    name,
+    idempotencyKey: crypto.randomUUID(),
+    contention,
+    clock,
+    observer: { reportConflict() {}, reportTurnWait() {} },
+  };
   await runSerializable(run, { ...options, deadlineAt: clock.now() + 10_000 });
   return runs;
 }

@@ -55,7 +55,7 @@ function OperationTable({ operations }: { operations: readonly OperationCost[] |
 
 /** Shows the cost of one operation, which its `signature` identifies. */
 function OperationRow(cost: OperationCost) {
-  const { signature, rowsExamined, largestRead, live } = cost;
+  const { signature, rowsExamined, largestRead, live, contention } = cost;
   const count = live?.runs ?? cost.count;
   const { totalMs, maxMs } = live ?? cost;
   // A subscription, or a query that is still running, has examined rows but has no count and no duration.
@@ -71,6 +71,7 @@ function OperationRow(cost: OperationCost) {
           </summary>
         </details>
         {live && <LiveRuns {...live} />}
+        {contention && <Contention {...contention} />}
         {largestRead !== null && <LargestRead {...largestRead} />}
       </th>
       <td data-label="Runs" class="number">
@@ -104,6 +105,18 @@ function LiveRuns({ needlessRuns, runsBySpace, needlessRunsBySpace }: NonNullabl
     <p class="muted">
       Live query; needless runs, which sent nothing: {formatCount(needlessRuns)}
       {causes.length > 0 && `; run by changes of: ${causeTexts.join(', ')}`}
+    </p>
+  );
+}
+
+/** Tells how long custom code has waited for busy rows, and which spaces have made it run again. */
+function Contention({ turnWaitMs, conflictsBySpace }: NonNullable<OperationCost['contention']>) {
+  const conflicts = Object.entries(conflictsBySpace).toSorted(([, a], [, b]) => b - a);
+  const conflictTexts = conflicts.map(([space, count]) => `${space} (${formatCount(count)})`);
+  return (
+    <p class="muted">
+      Waited for busy rows: {formatLag(turnWaitMs / 1_000)}
+      {conflicts.length > 0 && `; run again after changes of: ${conflictTexts.join(', ')}`}
     </p>
   );
 }
