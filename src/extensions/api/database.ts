@@ -272,7 +272,11 @@ export interface RefusalOption {
 
 /** The methods of `db` that write one space. `add` and `upsert` return `WithId`, and the others return `Done`. */
 export interface Writes<Name extends SpaceName, WithId, Done> {
-  /** Adds a row, with any nested child rows. In code that sees its own writes, resolves to the id of the row. */
+  /**
+   * Adds a row, with any nested child rows. In code that sees its own writes, resolves to the id of the row. A generated number
+   * follows the order of commits unless the code needs it earlier: by awaiting an `add` or an `upsert`, or by a read that its writes
+   * can affect. All rows that the code has added until then get their numbers at that moment.
+   */
   add(row: NewRow<Name> & NewChildren<Name>, options?: OrIndex<RefusalOption>): WithId;
   /** Adds the row, or updates the stored row with the same unique key. `by` names the fields of that key; the default is the id. */
   upsert(

@@ -69,7 +69,10 @@ export function createOperation(root: Operation['root'], properties: object): Op
 }
 
 export interface QueryOptions {
-  /** With `serializable`, all reads of `run` see one moment, and `run` can be repeated. Default: `none`, whatever config.yaml says. */
+  /**
+   * With `serializable`, all reads of `run` see one moment, and `run` can be repeated. Default: `none`, whatever config.yaml says.
+   * Relations that the client selects on a `t.row` are read later.
+   */
   readonly isolation?: 'serializable' | 'none';
 }
 
@@ -81,7 +84,10 @@ export function query<Result, const Returned extends Result, Args extends Types 
   return createOperation('Query', { declaration, run });
 }
 
-/** Adds a field to the type of a space. `run` gets up to 200 rows at once, and returns a value for each, in their order. */
+/**
+ * Adds a field to the type of a space. `run` gets up to 200 rows at once, and returns a value for each, in their order. If `run`
+ * fails, the field is null with an error. A change of the rows that `run` reads causes no event in a subscription.
+ */
 export function field<Name extends SpaceName, Result, const Returned extends Result, Args extends Types = {}>(
   space: Name,
   declaration: Declaration<Args, Result>,
@@ -98,7 +104,13 @@ export function field<Name extends SpaceName, Result, const Returned extends Res
 export interface MutationOptions<Written extends SpaceName> {
   /** The spaces that the mutation can change. */
   readonly writes: readonly Written[];
-  /** With `serializable`, `run` is repeated if what it has read has changed. Default: `serializable`, unless config.yaml has `isolation: none`. */
+  /**
+   * With `serializable`, `run` is repeated if what it has read has changed. Default: `serializable`, unless config.yaml has
+   * `isolation: none`. `run` is also repeated if a failover undoes a row that it has read, or if a write in flight from which it has
+   * got a number is refused. A read whose error `run` catches is not checked again. After about three lost runs, the leader holds the
+   * first 1,000 rows that `get` and `find` have returned: other writes to their used fields wait, for less than a second. Nothing
+   * holds the rows behind a count, a group or a relation. Expiry, `undo` and other programs never wait.
+   */
   readonly isolation?: 'serializable' | 'none';
 }
 

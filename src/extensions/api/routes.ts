@@ -21,13 +21,22 @@ export interface RouteDeclaration<Path extends string, Written extends SpaceName
   readonly method: Method | readonly Method[];
   /** The path below `/routes`. A segment such as `:id` matches any value, which the handler gets in `params`. */
   readonly path: Path;
-  /** True if the route needs no token. The gateway then does not verify `Authorization`, and the caller has no permissions or claims. */
+  /**
+   * True if the route needs no token. The gateway then does not verify `Authorization`, and the caller has no permissions or claims. A
+   * tunnel to a local gateway must keep its own name in `Host`, or add `X-Forwarded-For`. Otherwise its requests count as those of the
+   * local developer.
+   */
   readonly public?: boolean;
-  /** For a public route: its HTML can submit a form, and it accepts requests from the pages of any origin. */
+  /**
+   * For a public route: its HTML can submit a form, and it accepts requests from the pages of any origin. A form can redirect only to
+   * the gateway, or to `CORS_ORIGINS`.
+   */
   readonly forms?: boolean;
   /**
    * Further headers by which the handler identifies its caller, such as `x-shop`. A retry with other values is refused. A public route
-   * always compares `Authorization`, `Cookie`, and the headers whose names end in `key`, `token`, `secret`, `password` or `auth`.
+   * always compares `Authorization`, `Cookie`, and the headers whose names end in `key`, `token`, `secret`, `password` or `auth`. A
+   * retry can have a new signature, in a header whose name contains `signature` or `hmac`. If the handler then fails with any status
+   * but 409, the sender gets that failure.
    */
   readonly callerHeaders?: readonly string[];
   /**
@@ -46,8 +55,10 @@ export interface RouteDeclaration<Path extends string, Written extends SpaceName
 }
 
 /**
- * Declares an HTTP route below `/routes`. The response is sent after the writes have committed. A status of 400 or more
- * discards the writes and tasks. The handler can run more than once for a request, so outside effects belong in a task.
+ * Declares an HTTP route below `/routes`. The response is sent after the writes have committed. A status of 400 or more discards the
+ * writes and tasks. The handler can run more than once for a request, so outside effects belong in a task. The handler gets the raw
+ * body, even if it is compressed. `request.url` begins with `https://` only if a trusted proxy sends `X-Forwarded-Proto`. A response
+ * can replace the defaults `Cache-Control: no-store` and `Cross-Origin-Resource-Policy: same-origin`.
  */
 export function route<
   Path extends string,

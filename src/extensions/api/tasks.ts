@@ -23,7 +23,11 @@ export interface TaskOptions<
 > extends OwnWritesOption<ReadsOwnWrites> {
   /** The spaces that the task can change. */
   readonly writes?: readonly Written[];
-  /** With `serializable`, an attempt fails if what it has read has changed. That is the default of a task that writes, unless config.yaml has `isolation: none`. */
+  /**
+   * With `serializable`, the function runs again at once if what it has read has changed, and the leader holds its rows meanwhile. The
+   * attempt fails with CONFLICT after 20 runs, or if a run takes more than a second. That is the default of a task that writes, unless
+   * config.yaml has `isolation: none`.
+   */
   readonly isolation?: 'serializable' | 'none';
   /** With `false`, updates leave the fields with `on_update` as they are, as a backfill should. */
   readonly touch?: boolean;
@@ -57,9 +61,16 @@ export interface CallerOption<Tracked extends boolean> {
    * most. With `task`, no rules apply.
    */
   readonly as?: 'caller' | 'task';
-  /** With `as: 'caller'`: `enqueue` returns an id, by which the caller can follow and cancel the task, but not the tasks that it enqueues. */
+  /**
+   * With `as: 'caller'`: `enqueue` returns an id, by which the caller can follow and cancel the task, but not the tasks that it
+   * enqueues. The `total` of the task counts the rows at its start, and can grow. The task keeps a hash of its caller for a day after
+   * its end.
+   */
   readonly tracked?: Tracked;
-  /** With `as: 'caller'`: bypasses the rules of some spaces. The code that enqueues the task must declare a `permission`. */
+  /**
+   * With `as: 'caller'`: bypasses the rules of some spaces. The code that enqueues the task must declare a `permission`. A task does
+   * not inherit `rows` from that code. A rule of another space that inherits from a listed space still applies.
+   */
   readonly rows?: {
     /** The spaces whose row and field rules do not apply. */
     readonly all: readonly SpaceName[];
@@ -124,7 +135,11 @@ type TaskFunction<Input, Written extends SpaceName, ReadsOwnWrites extends boole
 ) => unknown;
 
 // This overload must be the first. Trying another would widen an enum value in the result of `filter` to a string.
-/** Declares a task that calls its function for each matching row of a space. The writes for each row are applied exactly once. */
+/**
+ * Declares a task that calls its function for each matching row of a space. The writes for each row are applied exactly once. If a row
+ * changes before its commit, a serializable task handles the row again, or skips it if it no longer matches. The function sees the
+ * writes for earlier rows, but reading them is slow, so keep a total with `increment`.
+ */
 export function task<
   Name extends SpaceName,
   Args extends Types = {},
@@ -137,7 +152,9 @@ export function task<
 >(
   declaration: TaskOptions<Written, ReadsOwnWrites> &
     CallerOption<Tracked> & {
-      /** Runs once after the last row. Its writes are applied exactly once. */
+      /**
+       * Runs once after the last row. Its writes are applied exactly once. It does not run if the task is canceled.
+       */
       readonly onDone?: TaskFunction<
         {
           /** The arguments of the task. */
@@ -175,7 +192,12 @@ export function task<
     ReadsOwnWrites
   >,
 ): Task<Values<Args>, EnqueueResult<Tracked>>;
-/** Declares a task that runs once for each change of a space, in the order of the changes for each row. */
+/**
+ * Declares a task that runs once for each change of a space, in the order of the changes for each row. These changes get no task, and
+ * are reported as CHANGES_MISSED: the oldest changes of a row that has a tenth of a full queue, if its task fails or the backlog is at
+ * 50 %; writes in Lua, once the backlog takes an eighth of `memtx.memory` and twice `changes.max_bytes`; `truncate()`; and changes
+ * that `erase` has erased first.
+ */
 export function task<
   Name extends SpaceName,
   Kind extends ChangeKind = ChangeKind,
@@ -218,13 +240,18 @@ export function task(declaration: object, run: unknown): Task<unknown, unknown> 
   return Object.assign(operation, { enqueue });
 }
 
-/** Declares a task that runs once at each time of a cron expression. The default `timeZone` is UTC. */
+/**
+ * Declares a task that runs once at each time of a cron expression. The default `timeZone` is UTC. A new or changed schedule waits for
+ * its next time.
+ */
 export function schedule<
   Written extends SpaceName = never,
   ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
 >(
   declaration: TaskOptions<Written, ReadsOwnWrites> & {
-    /** A cron expression, such as `0 3 * * *` for every day at 3:00. */
+    /**
+     * A cron expression, such as `0 3 * * *` for every day at 3:00. With six fields, the seconds come first.
+     */
     readonly cron: string;
     /** The time zone of `cron`, such as `Europe/Berlin`; UTC by default. */
     readonly timeZone?: string;

@@ -73,7 +73,10 @@ export const t = {
   /** A GraphQL enum, whose values are `names`. */
   enum: <const Name extends string>(name: string, names: readonly Name[]): Type<Name> =>
     createType('enum', { name, names }),
-  /** A row, with its relations and the permissions of its fields. Only for results. */
+  /**
+   * A row, with its relations and the permissions of its fields. Only for results. The client can select any derived field, but gets
+   * null if the code has set its source to null.
+   */
   row: <Name extends SpaceName>(space: Name): Type<Row<Name>> => createType('row', { space }),
   /** The filter of a space's list, for `find`, `count`, `groups` and `each`. Only for arguments. */
   filter: <Name extends SpaceName>(space: Name): Type<SpaceFilter<Name>> => createType('filter', { space }),
