@@ -54,6 +54,8 @@ export interface AuthoredLogEntry extends ChangeLogEntry {
   readonly author: Author | null;
   /** True if this entry shows that the log has lost what its transaction has changed in another space. */
   readonly isPartial: boolean;
+  /** True if this entry is in the chain by which the log notices such a loss: changes/chains.lua. */
+  readonly isInChain: boolean;
 }
 
 /** A part of a change log: consecutive entries, of which the first directly follows the position `start`. */
@@ -114,6 +116,7 @@ const entryColumns = {
   transactionNumber: 6,
   subject: 7,
   operation: 8,
+  earlierSpace: 10,
 } as const;
 
 /** A transaction id is `<time in microseconds>-<transaction number>`, both in base 36. */
@@ -255,7 +258,8 @@ function addTransactionAndAuthor(
   const subject = values[entryColumns.subject];
   const operation = values[entryColumns.operation];
   const author = typeof subject === 'string' ? { subject, operation: String(operation) } : null;
-  return Object.assign(entry, { transaction, transactionNumber, author });
+  const isInChain = values[entryColumns.earlierSpace] != null;
+  return Object.assign(entry, { transaction, transactionNumber, author, isInChain });
 }
 
 /** Returns the time, in microseconds, and the number that make up a transaction id. Returns null for any other string. */

@@ -24,8 +24,6 @@ export interface VisiblePastChange {
   readonly transaction: string;
   /** Null if the log has not recorded an author. */
   readonly author: Author | null;
-  /** True if this change shows that the log has lost what its transaction has changed in another space. */
-  readonly isPartial: boolean;
   /** The shard whose log has the entry of this change. */
   readonly shard: string;
   /** The number of the log entry. */
@@ -41,7 +39,11 @@ export interface HistoryPage {
   readonly next: HistoryCursor | null;
   /** How far back the history goes. */
   readonly reach: LogCoverage;
+  /** The entries that tell whether the log has their whole transaction, including those that change nothing that the caller sees. */
+  readonly chainLinks: readonly ChainLink[];
 }
+
+export type ChainLink = Pick<AuthoredLogEntry, 'transaction' | 'isPartial'>;
 
 interface HistoryContext {
   readonly view: CallerView;
@@ -115,6 +117,7 @@ export async function readHistory(
 
   await loadBatches(logs);
   const changes: VisiblePastChange[] = [];
+  const chainLinks: ChainLink[] = [];
   const budget = { ...pageLimits };
   const hasBudget = () => budget.calls > 0 && budget.entries > 0 && budget.bytes > 0;
   while (changes.length < limit && hasBudget()) {
@@ -131,6 +134,7 @@ export async function readHistory(
     budget.entries -= 1;
     budget.bytes -= entry.bytes;
 
+    if (entry.isInChain) chainLinks.push({ transaction: entry.transaction, isPartial: entry.isPartial });
     const change = toPastChange(entry, newestLog.shard, view);
     if (change !== null) changes.push(change);
   }
@@ -138,7 +142,7 @@ export async function readHistory(
   const limitError = chargeResponseBytes(operation, pageLimits.bytes - budget.bytes);
   if (limitError !== null) throw limitError;
 
-  return { changes, next: buildNextCursor(logs), reach: findReach(logs, rules) };
+  return { changes, next: buildNextCursor(logs), reach: findReach(logs, rules), chainLinks };
 }
 
 /** Returns null if no log has entries left. */
@@ -165,9 +169,9 @@ function toPastChange(entry: AuthoredLogEntry, shard: string, view: CallerView):
   const kind = variant === 'GONE' ? 'REMOVED' : variant;
   const previous = kind === 'ADDED' ? null : view.maskPast(entry.previous);
   const row = kind === 'REMOVED' ? null : view.maskPast(entry.row);
-  const { number, bytes, transaction, author, isPartial } = entry;
+  const { number, bytes, transaction, author } = entry;
   const id = String((row ?? previous)?.id);
   // Times in the log are in microseconds.
   const at = new Date(entry.at / 1000);
-  return { kind, id, at, previous, row, transaction, author, isPartial, shard, number, bytes };
+  return { kind, id, at, previous, row, transaction, author, shard, number, bytes };
 }
