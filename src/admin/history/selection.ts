@@ -5,8 +5,8 @@ import { formatId } from '../../records/model/ids.js';
 import { readFormerValue } from '../../records/model/logged-values.js';
 import { fitsDeclaredType, Row } from '../../records/model/row.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
-import type { HistoryCursor, HistoryFilter, LogCoverage } from '../../records/query/history.js';
-import type { VisiblePastChange } from '../../records/store/changes/history.js';
+import type { HistoryCursor, HistoryFilter } from '../../records/query/history.js';
+import type { ChainLink, HistoryPage, VisiblePastChange } from '../../records/store/changes/history.js';
 
 /* Reads the change log of a space and compares logged rows, for the commands `history`, `undo` and `erase`. */
 
@@ -28,21 +28,23 @@ export async function readChanges(
   source: Pick<FileJob, 'beginBatch'>,
   { space, filter, kind, transaction }: ChangeSelection,
   limit = Infinity,
-): Promise<{ readonly changes: readonly VisiblePastChange[]; readonly reach: LogCoverage }> {
+): Promise<Omit<HistoryPage, 'next'>> {
   function isSelected(change: VisiblePastChange): boolean {
     if (kind !== undefined && change.kind !== kind) return false;
     return transaction === undefined || change.transaction === transaction;
   }
 
   const changes: VisiblePastChange[] = [];
+  const chainLinks: ChainLink[] = [];
   let after: HistoryCursor | null = null;
   for (;;) {
     const store = await source.beginBatch();
     const page = await store.history(space, { filter, after, limit: pageSize });
     changes.push(...page.changes.filter(isSelected));
+    chainLinks.push(...page.chainLinks);
     after = page.next;
     if (after === null || changes.length >= limit)
-      return { changes: changes.slice(0, limit), reach: page.reach };
+      return { changes: changes.slice(0, limit), reach: page.reach, chainLinks };
   }
 }
 

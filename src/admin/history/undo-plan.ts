@@ -1,6 +1,7 @@
 import { OperatorError } from '../../base/errors.js';
 import type { FileJob } from '../../import-export/file-job.js';
 import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
+import { parseTransactionTime } from '../../records/protocol/changes.js';
 import type { VisiblePastChange } from '../../records/store/changes/history.js';
 import { findReusedIdConflicts, type ReusedIdConflict, type RowLog } from './reused-ids.js';
 import type { RowChanges } from './reversals.js';
@@ -21,8 +22,6 @@ export interface UndoPlan {
   readonly scope: UndoScope;
   /** The rows that are not undone, because a reference would then lead to another row that has reused an id. */
   readonly reusedIdConflicts: ReadonlyMap<RowLog, ReusedIdConflict>;
-  /** The spaces whose logs begin after a selected transaction, so that the plan can miss some of their rows. */
-  readonly spacesWithShortLogs: readonly Space[];
   /** The later transactions of tasks about these rows, and whether the plan takes them back too. */
   readonly taskWrites: { readonly count: number; readonly areIncluded: boolean };
 }
@@ -39,12 +38,13 @@ export async function planUndo(
 ): Promise<UndoPlan> {
   const selected = await readSelectedChanges(source, selection);
   const transactions = new Set(selected.map(({ transaction }) => transaction));
-  const { rows, spacesWithShortLogs } = await readRowsSince(source, selected);
+  const logs = await readRecentLogs(source, selected);
+  const { rows } = logs;
 
   const taskTransactions = findTaskTransactions(rows, transactions);
   const taskWrites = { count: taskTransactions.size, areIncluded: includesTasks };
   const included = includesTasks ? new Set([...transactions, ...taskTransactions]) : transactions;
-  assertLogHasAllParts(rows, included);
+  assertLogsHaveAllParts(logs, included);
   const scope = new UndoScope(rows, { transactions: included, isPartial });
   if (includesTasks) {
     // The writes of tasks stay with the transaction that has caused them.
@@ -53,13 +53,7 @@ export async function planUndo(
     for (const transaction of taskTransactions)
       if (!caused.has(transaction)) scope.excludeTransaction(transaction);
   }
-  return {
-    selected,
-    scope,
-    reusedIdConflicts: excludeReusedIds(rows, scope),
-    spacesWithShortLogs,
-    taskWrites,
-  };
+  return { selected, scope, reusedIdConflicts: excludeReusedIds(rows, scope), taskWrites };
 }
 
 /** Repeats until no conflict is left, because a row that stays can keep further rows from being undone. */
@@ -78,39 +72,65 @@ function excludeReusedIds(rows: readonly RowChanges[], scope: UndoScope): UndoPl
   }
 }
 
-/** Reads the changes of all spaces since the oldest selected change. */
-async function readRowsSince(source: FileJob, selected: readonly VisiblePastChange[]) {
-  const rows: RowChanges[] = [];
-  const spacesWithShortLogs: Space[] = [];
+/** What the logs of all spaces have since the oldest selected change. */
+interface RecentLogs {
+  readonly rows: RowChanges[];
+  /** The transactions whose entries show when a log drops a part of them: changes/chains.lua. Older entries have no such chain. */
+  readonly chainedTransactions: Set<string>;
+  /** The transactions whose chain shows such a loss. */
+  readonly partialTransactions: Set<string>;
+  /** The logs that have dropped changes since then. */
+  readonly shortLogs: { readonly space: Space; readonly start: Date }[];
+}
+
+async function readRecentLogs(source: FileJob, selected: readonly VisiblePastChange[]): Promise<RecentLogs> {
+  const logs: RecentLogs = {
+    rows: [],
+    chainedTransactions: new Set(),
+    partialTransactions: new Set(),
+    shortLogs: [],
+  };
   const since = selected.at(-1)?.at;
-  if (since === undefined) return { rows, spacesWithShortLogs };
+  if (since === undefined) return logs;
 
   for (const space of listDeclaredSpaces(source.context.spaces)) {
     const log = await readAllChanges(source, { space, filter: { since } }).catch(ignoreMissingLog);
     if (log === null) continue;
 
-    const mayLackNeededChanges = !log.reach.hasAllEntries && log.reach.at >= since;
-    if (mayLackNeededChanges) {
-      // If the log is cut exactly at a selected transaction, it can hold only a part of that transaction, which is an error. A log that
-      // is cut at another time only causes a warning, because the selected transactions may not have changed this space at all.
+    const hasDroppedChanges = !log.reach.hasAllEntries && log.reach.at >= since;
+    if (hasDroppedChanges) {
+      // A log that is cut exactly at a selected transaction can hold only some of its rows, which no chain shows.
       const isCutAtSelectedTransaction = selected.some(({ at }) => at.getTime() === log.reach.at.getTime());
       if (isCutAtSelectedTransaction) throw createExpiredError(space, log.reach.at);
-      spacesWithShortLogs.push(space);
+      logs.shortLogs.push({ space, start: log.reach.at });
     }
 
-    for (const [id, changes] of groupByRowId(log.changes)) rows.push({ space, id, changes });
+    for (const { transaction, isPartial } of log.chainLinks) {
+      logs.chainedTransactions.add(transaction);
+      if (isPartial) logs.partialTransactions.add(transaction);
+    }
+    for (const [id, changes] of groupByRowId(log.changes)) logs.rows.push({ space, id, changes });
   }
-  return { rows, spacesWithShortLogs };
+  return logs;
 }
 
-/** @throws OperatorError if the log has lost what one of the transactions has changed in some space */
-function assertLogHasAllParts(rows: readonly RowChanges[], transactions: ReadonlySet<string>): void {
-  for (const { changes } of rows) {
-    const partial = changes.find(({ isPartial, transaction }) => isPartial && transactions.has(transaction));
-    if (partial === undefined) continue;
+/** @throws OperatorError unless the logs are known to have all that the transactions have changed */
+function assertLogsHaveAllParts(logs: RecentLogs, transactions: ReadonlySet<string>): void {
+  const advice = [`select other changes, or ${backupAdvice}`];
+  for (const transaction of transactions) {
+    if (logs.partialTransactions.has(transaction))
+      throw new OperatorError(
+        `Nothing was undone: the transaction ${transaction} has also changed a space whose log no longer reaches back to it`,
+        advice,
+      );
+    if (logs.chainedTransactions.has(transaction)) continue;
+
+    const at = parseTransactionTime(transaction);
+    const shortLog = logs.shortLogs.find(({ start }) => at === null || start >= at);
+    if (shortLog === undefined) continue;
     throw new OperatorError(
-      `Nothing was undone: the transaction ${partial.transaction} has also changed a space whose log no longer reaches back to it`,
-      [`select other changes, or ${backupAdvice}`],
+      `Nothing was undone: the log does not tell whether the transaction ${transaction} has also changed ${shortLog.space.name}, whose log has only the changes after ${shortLog.start.toISOString()}`,
+      advice,
     );
   }
 }

@@ -25,7 +25,6 @@ export function renderUndoPlan(plan: UndoPlan, check: UndoCheck, limit: number):
     ...renderRowsWithReusedIds(plan, limit),
     ...renderCheck(check, limit),
     ...renderHeldRows(scope.listHeldRows(), limit),
-    ...renderIncompleteLogs(plan),
     ...(hasRows ? renderTaskWrites(plan) : []),
   ].join('\n');
 }
@@ -145,13 +144,6 @@ function renderTaskWrites({ taskWrites }: UndoPlan): readonly string[] {
   return [
     `Tasks have since written about these rows, in ${transactions}. To revert those too, add --with-task-writes`,
   ];
-}
-
-function renderIncompleteLogs({ spacesWithShortLogs: spaces }: UndoPlan): readonly string[] {
-  return spaces.map(
-    ({ name }) =>
-      `The log of ${name} begins later: whatever a transaction from before version 0.11.0 has changed there stays`,
-  );
 }
 
 function renderList<T>(

@@ -25,7 +25,6 @@ function parseStory(story: string, id: number): RowChanges {
     at: new Date(0),
     shard: '',
     bytes: 0,
-    isPartial: false,
   } as const;
   const changeAt = (who: string, number: number): VisiblePastChange => ({
     ...common,

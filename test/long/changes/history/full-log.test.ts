@@ -12,7 +12,7 @@ const maxRows = 1_000;
 const space = { fields: fieldsOf('id:unsigned value:unsigned') };
 const { cluster, command, lua, send } = useProject(
   { dishes: space, positions: space, prices: space },
-  { names: ['a1'], settings: { changes: { max_rows: maxRows } } },
+  { names: ['a1'], settings: { changes: { max_rows: maxRows } }, expectedErrors: /No memory for the mark/ },
 );
 
 let lastPosition = 100;
@@ -62,6 +62,59 @@ test.each([
     output: expect.stringContaining('has also changed a space'),
   });
   expect(await lua('return box.space.prices:count(...)', id)).toBe(1);
+});
+
+test('undo refuses a part whose first change in its space has changed no value', async () => {
+  await lua(`box.atomic(function()
+    box.space.positions:insert({6, 0})
+    box.space.prices:replace(box.space.prices:get(5))
+    box.space.prices:insert({6, 0})
+  end)`);
+  await fillLog();
+  expect(await undoPrice(6)).toEqual({
+    code: 1,
+    output: expect.stringContaining('has also changed a space'),
+  });
+});
+
+test('undo takes entries without a chain only while all logs reach back to them', async () => {
+  const removeChains = `local log = box.space['records.changes']
+    for _, name in ipairs({'prices', 'positions'}) do
+      local entry = log.index[0]:max(name)
+      log:replace({entry:unpack(1, 7)})
+    end`;
+  for (const id of [7, 8]) {
+    await addTogether(id, 'prices', 'positions');
+    await lua(removeChains);
+  }
+  expect(await undoPrice(7)).toMatchObject({ code: 0 });
+
+  await fillLog();
+  expect(await undoPrice(8)).toEqual({
+    code: 1,
+    output: expect.stringMatching(/does not tell whether the transaction \S+ has also changed positions/),
+  });
+  expect(await lua('return box.space.prices:count(8)')).toBe(1);
+});
+
+test('an entry stays in the log while there is no memory to mark the rest of its transaction', async () => {
+  await lua(`local chains = require('records.changes.chains')
+    local note_removal = chains.note_removal
+    rawset(_G, 'failed_marks', 0)
+    chains.note_removal = function(index, removed)
+      if failed_marks < 2 and removed[11] == 'prices' then
+        rawset(_G, 'failed_marks', failed_marks + 1)
+        error('No memory for the mark')
+      end
+      return note_removal(index, removed)
+    end`);
+  await addTogether(9, 'prices', 'positions');
+  await fillLog();
+  expect(await lua('return failed_marks')).toBe(2);
+  expect(await undoPrice(9)).toEqual({
+    code: 1,
+    output: expect.stringContaining('has also changed a space'),
+  });
 });
 
 test('a metric shows how far back each history reaches', async () => {

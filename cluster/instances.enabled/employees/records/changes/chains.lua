@@ -4,6 +4,9 @@
 -- The first entries of a transaction in its spaces form a chain: each names the one before. If the earlier of two neighbors is lost, the
 -- later one shows that by itself. If the later one is removed, the earlier one gets a mark. So a transaction that has lost a space has an
 -- entry for which is_broken() holds, and a write pays for no further statement.
+--
+-- The head of a chain has `false` in place of a name. That tells it from the entries that were stored without chains, which cannot show
+-- such a loss.
 local tuple_fields = require('records.values.tuple_fields')
 
 local chains = {}
@@ -38,12 +41,14 @@ function chains.extend(entry)
     if first_numbers[name] ~= nil then
         return
     end
+    -- A list has no holes. The depth of a change that no task has made is 0.
+    entry[SUBJECT] = entry[SUBJECT] or box.NULL
+    entry[OPERATION] = entry[OPERATION] or box.NULL
+    entry[DEPTH] = entry[DEPTH] or 0
     local earlier_name = names[#names]
-    if earlier_name ~= nil then
-        -- A list has no holes. The depth of a change that no task has made is 0.
-        entry[SUBJECT] = entry[SUBJECT] or box.NULL
-        entry[OPERATION] = entry[OPERATION] or box.NULL
-        entry[DEPTH] = entry[DEPTH] or 0
+    if earlier_name == nil then
+        entry[EARLIER_SPACE] = false
+    else
         entry[EARLIER_SPACE], entry[EARLIER_NUMBER] = earlier_name, first_numbers[earlier_name]
     end
     table.insert(names, name)
@@ -90,7 +95,7 @@ function chains.is_broken(entry, has_entry)
     end
     local earlier_name = entry[EARLIER_SPACE]
     -- Nothing can be reverted in a dropped space.
-    return earlier_name ~= nil and box.space[earlier_name] ~= nil and not has_entry(earlier_name, entry[EARLIER_NUMBER])
+    return type(earlier_name) == 'string' and box.space[earlier_name] ~= nil and not has_entry(earlier_name, entry[EARLIER_NUMBER])
 end
 
 return chains

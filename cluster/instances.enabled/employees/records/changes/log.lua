@@ -4,8 +4,8 @@
 -- An entry is {space, number, at, kind, ...}. The numbers of a space ascend in commit order; a rollback leaves a gap. `at`
 -- is the wall clock in microseconds. {number, at} is a position, which no other cluster and no other history has.
 --
---   'change', previous, row   either row can be null. Since version 0.5 there follow a number that, with `at`, identifies the
---                             transaction; and for the write of a gateway, its subject and operation; and for that of a task, its depth.
+--   'change', previous, row   either row can be null. There can follow a number that, with `at`, identifies the transaction; and for
+--                             the write of a gateway, its subject and operation; and for that of a task, its depth.
 --                             changes/chains.lua can add further fields
 --   'erased'                  a change whose rows were erased. Subscribers take it for a reset
 --   'part', text              the rows of a change that exceeds a tuple, in parts; its 'change' follows, without rows

@@ -146,19 +146,27 @@ local function has_room(backlogs)
 end
 
 local function mark_rest_of_transaction(removed)
-    -- A removal must succeed without free memory. `undo` then still says that the log of this space begins later.
-    local is_done, marked, added_bytes = pcall(chains.note_removal, log.index(), removed)
-    if is_done and marked ~= nil then
+    local marked, added_bytes = chains.note_removal(log.index(), removed)
+    if marked ~= nil then
         log_sizes.adjust(marked.space, marked.number, 0, added_bytes)
     end
 end
 
+-- A mark needs memory, and an entry must not go without its mark. So after a failure, only the entries before it are removed, which frees
+-- memory for the next sweep.
 local function remove(keys)
-    local is_done, err = pcall(sweeper.remove, box.space[log.NAME], keys, mark_rest_of_transaction)
-    if not is_done then
-        log_sizes.forget()
-        error(err, 0)
+    local removable = {}
+    local is_done, err = pcall(sweeper.remove, box.space[log.NAME], keys, function(removed)
+        mark_rest_of_transaction(removed)
+        removable[#removable + 1] = keys[#removable + 1]
+    end)
+    if is_done then
+        return
     end
+    box.rollback()
+    pcall(sweeper.remove, box.space[log.NAME], removable, mark_rest_of_transaction)
+    log_sizes.forget()
+    error(err, 0)
 end
 
 function retention.sweep()
