@@ -26,6 +26,10 @@ export const readingOptions: OptionDefinitions = {
       "A string that means null, such as NULL or '\\N'; '' if only empty cells are null. Repeatable",
   },
   '--escapes': { placeholder: 'style', description: 'backslash for a database dump, or none' },
+  '--apostrophes': {
+    placeholder: 'action',
+    description: "remove or keep, for the apostrophe of a CSV cell such as '-5",
+  },
   '--decimal': { placeholder: 'sign', description: 'point or comma, for numbers such as 1.234' },
 };
 
@@ -95,6 +99,10 @@ export const fileCommands: CommandDefinitions = {
       '--controls': {
         placeholder: 'action',
         description: 'remove or space, for control characters that a field does not allow',
+      },
+      '--bounds': {
+        placeholder: 'action',
+        description: 'drop, to keep only the items of a PostgreSQL array such as [0:1]={a,b}',
       },
       '--dates': { placeholder: 'order', description: 'dmy, mdy or ymd, for dates such as 03/04/2025' },
       '--century': {

@@ -16,8 +16,6 @@ export interface CellSettings extends FileReadOptions {
   readonly isMapped?: boolean | undefined;
   /** The labels by which the caller can give references. */
   readonly labels?: readonly LabelTarget[] | undefined;
-  /** Called for each array of PostgreSQL that loses its bounds, such as `[0:1]`. */
-  readonly onDroppedBounds?: () => void;
 }
 
 /** Returns the mistake for a cell that only an option makes valid. A question would keep `--skip-invalid` from skipping its row. */

@@ -180,8 +180,10 @@ function createArrayParser(settings: CellSettings, field: SpaceField): CellParse
     const array = parsePostgresArray(text);
     if (array === null) return parseJsonCell(text);
 
-    if (array.hasBounds) settings.onDroppedBounds?.();
-    return toJsonInput(array.items);
+    if (!array.hasOtherBounds || settings.bounds === 'drop') return toJsonInput(array.items);
+    const reason =
+      'has indexes that do not start at 1, which a list cannot keep: use --bounds drop to import only the items';
+    return askUnlessSkipped(reason, { option: 'bounds', choices: readChoices.bounds }, settings);
   };
 }
 

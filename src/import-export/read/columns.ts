@@ -121,18 +121,11 @@ export class ColumnRegistry {
     this.#warnings.add(describeKeptMarker(text, header));
   }
 
-  #warnOfDroppedBounds(header: string): void {
-    this.#warnings.add(
-      `In the column ${quoteExcerpt(header)}, arrays keep their items, but lose bounds such as [0:1]`,
-    );
-  }
-
   #createCellReader(header: string, field: SpaceField, overrides: Partial<CellSettings>) {
     const { prefersDecimalPoint } = this;
     return createCellReader(field, header, {
       ...this.#settings,
       prefersDecimalPoint,
-      onDroppedBounds: () => this.#warnOfDroppedBounds(header),
       ...overrides,
     });
   }

@@ -1,3 +1,4 @@
+import { unescapeText } from '../markers.js';
 import { isOptionalInNewRow } from './cell-mistakes.js';
 import { reportMistake, type FileReadContext, type RowDraft } from './columns.js';
 import type { BoundColumn } from './csv-columns.js';
@@ -5,7 +6,7 @@ import type { CsvHeader } from './csv-header.js';
 import { isBlank, type CsvRecord } from './csv-records.js';
 import { GridCells } from './grid-cells.js';
 import type { GridBody } from './grid.js';
-import { getFilledField } from './headers.js';
+import { getFilledField, isLabelTarget } from './headers.js';
 import { formatPositionName } from './column-mapping.js';
 import {
   placeholders,
@@ -17,7 +18,7 @@ import {
   nullMarkers,
   describeKeptMarker,
 } from './null-markers.js';
-import { maxProblemsPerLine, CellMistake, quoteExcerpt, type FilePass } from './row-file.js';
+import { maxProblemsPerLine, CellMistake, readChoices, quoteExcerpt, type FilePass } from './row-file.js';
 import { readRecordsWithoutTotals } from './totals.js';
 
 /* Reads the rows of a CSV file or of a sheet. */
@@ -50,7 +51,7 @@ class RowReader {
 
   constructor(body: GridBody, columns: BoundColumns, context: FileReadContext) {
     this.#body = body;
-    this.#cells = new GridCells(body, context);
+    this.#cells = new GridCells(body, context.options);
     this.#columns = columns;
     this.#context = context;
     const fields = [...context.columns.headersByField.keys()];
@@ -125,6 +126,11 @@ class RowReader {
         continue;
       }
 
+      if (text !== null && this.#cells.hasDoubtfulApostrophe(text)) {
+        readWithApostrophe(row, column, text);
+        continue;
+      }
+
       const read = record.kinds?.[index] === 'number' ? column.readNumber : column.read;
       read(row, text);
       if (text === null) this.#warnOfErasedString(column, cell ?? '');
@@ -159,6 +165,22 @@ class RowReader {
     if (isDoubtful && options.null === undefined && !this.#body.isExport)
       reportMistake(row, name, marker, askAboutNull(marker));
   }
+}
+
+/** Asks the user if the field can hold the apostrophe. Before a number or the like, it can only be an escape. */
+function readWithApostrophe(row: RowDraft, { name, target, read }: BoundColumn, text: string): void {
+  const field = isLabelTarget(target) ? target.field : getFilledField(target);
+  const canHoldApostrophe = field === null ? target === 'id' : field.type === 'string';
+  if (!canHoldApostrophe) return read(row, unescapeText(text));
+
+  const reason =
+    'begins with an apostrophe: use --apostrophes remove if it only guards against a formula, or --apostrophes keep';
+  reportMistake(
+    row,
+    name,
+    text,
+    new CellMistake(reason, { option: 'apostrophes', choices: readChoices.apostrophes }),
+  );
 }
 
 /** Returns the mistake for a value that has no header above it. */

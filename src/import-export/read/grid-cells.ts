@@ -2,9 +2,11 @@ import { hiddenMarker, incompleteMarker, unescapeMarker, unescapeText } from '..
 import { findQuotedCells, type CellKind, type CsvRecord } from './csv-records.js';
 import { unescapeDumpCell } from './dumps.js';
 import type { GridBody } from './grid.js';
-import { formatPositionName } from './column-mapping.js';
 import { listNamedMarkers } from './null-markers.js';
-import { createIncompleteExportError, quoteExcerpt, type FileReading } from './row-file.js';
+import { createIncompleteExportError, type FileReadOptions } from './row-file.js';
+
+/** True for a cell such as `'-' is a dash`. */
+const isQuotation = (cell: string): boolean => /^'[^']+'(\W|$)/.test(cell);
 
 /**
  * Tells what the records and cells of a grid stand for, as far as that depends on no field. A "null marker" is a cell such as `NULL`
@@ -15,13 +17,13 @@ export class GridCells {
   readonly #markers: readonly string[];
   /** If the user has named null markers, only these mean null, and an empty cell is the empty string. */
   readonly #emptyCell: '' | null;
-  readonly #warnings: Set<string>;
+  readonly #apostrophes: FileReadOptions['apostrophes'];
   /** The last record that was searched for quotes, and for each of its cells whether quotes mark it as a string. */
   #quoting: { readonly record: CsvRecord; readonly isString: readonly boolean[] } | undefined;
 
-  constructor(body: GridBody, { options, warnings }: FileReading) {
+  constructor(body: GridBody, options: FileReadOptions) {
     this.#body = body;
-    this.#warnings = warnings;
+    this.#apostrophes = options.apostrophes;
     const dumpMarkers = body.isDump ? ['\\N'] : [];
     const namedMarkers = listNamedMarkers(options);
     this.#markers = [...namedMarkers, ...dumpMarkers].filter((marker) => marker !== '');
@@ -52,23 +54,20 @@ export class GridCells {
     if (this.#isNullMarker(cell, record.kinds?.[index]) && !this.isQuotedString(record, index)) return null;
     if (this.#body.isDump) return unescapeDumpCell(cell);
     if (cell === hiddenMarker) return undefined;
-    return this.#body.isSheet ? unescapeMarker(cell) : this.#removeApostrophe(cell, index);
+    return this.#body.isSheet ? unescapeMarker(cell) : this.#readApostrophe(cell);
   }
 
-  /** An export puts an apostrophe before a formula, and a spreadsheet saves it again. But it can also open a quotation, as in `'-' is`. */
-  #removeApostrophe(cell: string, index: number): string {
-    const text = unescapeText(cell);
-    if (text === cell) return cell;
+  /** True if `read` has kept an apostrophe in this text that can also be an escape, and the user has not said which it is. */
+  hasDoubtfulApostrophe(text: string): boolean {
+    if (unescapeText(text) === text || this.#apostrophes !== undefined) return false;
+    const { isExport, isDump, isSheet } = this.#body;
+    return !(isExport || isDump || isSheet || isQuotation(text));
+  }
 
-    const { isExport, header } = this.#body;
-    const isQuotation = /^'[^']+'(\W|$)/.test(cell);
-    const isKept = isQuotation && !isExport;
-    const column = quoteExcerpt(header.cells[index] ?? formatPositionName(index));
-    if (isQuotation || !isExport)
-      this.#warnings.add(
-        `In the column ${column}, an apostrophe before -, +, = or @ is ${isKept ? 'kept as a quote' : 'removed, as in an export'}`,
-      );
-    return isKept ? cell : text;
+  /** An export puts an apostrophe before a formula, and a spreadsheet saves it again. In another file, it can be part of the value. */
+  #readApostrophe(cell: string): string {
+    const action = this.#apostrophes ?? (this.#body.isExport ? 'remove' : 'keep');
+    return action === 'remove' ? unescapeText(cell) : cell;
   }
 
   #isNullMarker(cell: string, kind: CellKind | undefined): boolean {

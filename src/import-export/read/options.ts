@@ -19,6 +19,8 @@ export const readOptionNames = [
   'sheet',
   'percent',
   'controls',
+  'apostrophes',
+  'bounds',
 ] as const satisfies readonly (keyof FileReadOptions)[];
 
 /** The options whose uses add up, each with the separator that joins the values of its uses. */
@@ -68,6 +70,8 @@ export function parseReadOptions(
     sheet: getOption('sheet') || undefined,
     percent: choose('percent'),
     controls: choose('controls'),
+    apostrophes: choose('apostrophes'),
+    bounds: choose('bounds'),
   };
 }
 

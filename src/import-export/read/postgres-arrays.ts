@@ -8,8 +8,8 @@ type Item = string | null | readonly Item[];
 
 export interface PostgresArray {
   readonly items: readonly Item[];
-  /** True if the text begins like `[0:1]=`, as it does if an index does not start at 1. */
-  readonly hasBounds: boolean;
+  /** True if an index does not start at 1, as in `[0:1]={a,b}`. */
+  readonly hasOtherBounds: boolean;
 }
 
 /** The limit of PostgreSQL. It also bounds the recursion. */
@@ -23,9 +23,9 @@ const specialCharacters = '{}"\\ \t\n\r\v\f';
 
 /** Returns null if the text is no array of PostgreSQL. */
 export function parsePostgresArray(text: string): PostgresArray | null {
-  const boundsLength = bounds.exec(text)?.[0].length ?? 0;
-  const items = new ArrayParser(text.slice(boundsLength)).parse();
-  return items === undefined ? null : { items, hasBounds: boundsLength > 0 };
+  const boundsText = bounds.exec(text)?.[0] ?? '';
+  const items = new ArrayParser(text.slice(boundsText.length)).parse();
+  return items === undefined ? null : { items, hasOtherBounds: /\[(?!1:)/.test(boundsText) };
 }
 
 /** Each method returns undefined at a syntax error. */

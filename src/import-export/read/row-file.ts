@@ -24,6 +24,10 @@ export const readChoices = {
   percent: ['fraction', 'number'],
   /** What becomes of a control character that its field does not allow. */
   controls: ['remove', 'space'],
+  /** Whether the apostrophe of a CSV cell such as `'-5` only keeps a spreadsheet from running a formula, or is part of the value. */
+  apostrophes: ['remove', 'keep'],
+  /** Allows an array of PostgreSQL to lose its bounds, such as `[0:1]`. */
+  bounds: ['drop'],
 } as const;
 
 export type ReadChoice<Name extends keyof typeof readChoices> = (typeof readChoices)[Name][number];

@@ -68,7 +68,7 @@ async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set
   if (options.header === undefined && (header.isMissing || canBeRow(shape)))
     warnings.add(describeAssumedHeader(header));
 
-  const gridCells = new GridCells(body, { options, warnings });
+  const gridCells = new GridCells(body, options);
   function isRow(record: CsvRecord): boolean {
     if (!gridCells.isBelowHeader(record) || gridCells.repeatsHeader(record)) return false;
     const { line, cells } = record;

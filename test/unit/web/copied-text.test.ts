@@ -34,6 +34,7 @@ test.each(["'=1", '#HIDDEN', '＝1'])(
     const { values } = await read(
       findSpace('people', spaces),
       lines.map((line) => line.join('\t')).join('\n'),
+      { apostrophes: 'remove' },
     );
     expect(values).toEqual([[1, name, undefined, false, null, hiredAt, 77]]);
   },

@@ -108,7 +108,6 @@ test.each([
   ['null', '--null'],
   ['NULL', '--null'],
   ['C:\\temp\\new', '--escapes backslash'],
-  ["'-' is a dash", 'kept as a quote'],
 ])('without another sign of a dump or an export, %s stays as it is, with a warning', async (note, advice) => {
   const content = `name\tnote\na\t${note}`;
   expect(await readNotes(content)).toEqual([note]);
@@ -123,6 +122,6 @@ test.each(['comma', 'tab'])(
     const notes = ['NULL', 'null', '\\N', null, 'C:\\new', "'-' is a dash"];
     const content = encoder.head + encoder.encodeRows(notes.map((note) => ['a', note]));
     expect(await readNotes(content)).toEqual(notes);
-    expect(await readNotes(content.slice(1))).toEqual(notes);
+    expect(await readNotes(content.slice(1), { apostrophes: 'remove' })).toEqual(notes);
   },
 );

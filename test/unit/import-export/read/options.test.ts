@@ -49,6 +49,7 @@ test.each<[string, Options, string, string]>([
   ['{"a":1}', mapped('id'), 'columns', 'The keys of JSON have no positions'],
   ['1,x\n2,y', mapped('#1=id,#2=id'), 'ignore', '"#2" is the same field as "#1"'],
   ['price\n52.88%', {}, 'percent', '--percent fraction for 0.5288, or --percent number for 52.88'],
+  ["name\n'-5", {}, 'apostrophes', 'use --apostrophes remove'],
   ['price\n#N/A', {}, 'null', "use --null '#N/A'"],
   ['price\n-', { null: '#N/A' }, 'null', 'use --null -'],
   ['name\nLa\x07mp', {}, 'controls', 'U+0007. Use --controls remove'],

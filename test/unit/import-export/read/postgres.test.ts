@@ -35,7 +35,7 @@ describe('arrays', () => {
     ['{9007199254740993}', ['9007199254740993']],
     [String.raw`{a,"b c","q\"x","b\\s","NULL","","{x}"}`, ['a', 'b c', 'q"x', 'b\\s', 'NULL', '', '{x}']],
     ['{"l\nb"," pad ",é😀,\u00A0,１,a:b;c}', ['l\nb', ' pad ', 'é😀', '\u00A0', '１', 'a:b;c']],
-    ['[-1:0][2:2]={{1},{2}}', [['1'], ['2']]],
+    ['[1:2][1:1]={{1},{2}}', [['1'], ['2']]],
     [String.raw`{"{\"a\": 1}"}`, ['{"a": 1}']],
     ['{(1,1),(0,0);NULL;(2,2),(0,0)}', ['(1,1),(0,0)', null, '(2,2),(0,0)']],
   ])('%s is a list of strings', async (cell, items) => {
@@ -49,12 +49,17 @@ describe('arrays', () => {
     },
   );
 
-  test('lost bounds get one warning', async () => {
+  test('bounds that do not start at 1 are lost only on request', async () => {
     const space = spaceWith({ name: 'value', type: 'array' });
-    const { warnings } = await read(space, 'id,value\n1,[0:0]={a}\n2,[2:2]={b}\n');
-    expect(warnings).toEqual([
-      'In the column "value", arrays keep their items, but lose bounds such as [0:1]',
+    const content = 'id,value\n1,[1:1][-1:-1]={{a}}\n';
+    expect((await read(space, content)).problems).toMatchObject([
+      { line: 2, message: expect.stringContaining('--bounds drop'), question: { option: 'bounds' } },
     ]);
+    expect(await read(space, content, { bounds: 'drop' })).toMatchObject({
+      values: [[1, '[["a"]]']],
+      problems: [],
+      warnings: [],
+    });
   });
 
   const runs = { numRuns: 500 };
@@ -64,7 +69,7 @@ describe('arrays', () => {
     const list = fc.array(fc.option(tricky), { maxLength: 4 });
     const property = fc.property(fc.oneof(list, fc.array(list, { maxLength: 3 })), (items) => {
       const text = writeItem(items);
-      expect(parsePostgresArray(text)).toEqual({ items, hasBounds: false });
+      expect(parsePostgresArray(text)).toEqual({ items, hasOtherBounds: false });
       for (let length = 0; length < text.length; length++)
         expect(parsePostgresArray(text.slice(0, length))).toBeNull();
     });

@@ -36,7 +36,7 @@ test('an empty line of a file with one column is a null only with the option nul
 
 test('cells are as the import gets them', async () => {
   expect((await readTable('a,b,c,d\n\'=1,,NULL,-\n2,"",#HIDDEN,"-"', { null: '-' })).cells).toEqual([
-    ['=1', '', 'NULL', null],
+    ["'=1", '', 'NULL', null],
     ['2', '', undefined, '-'],
   ]);
   expect((await readTable('1\ta\\nb\t\\N\n2\tc\t\\N', { escapes: 'backslash' })).cells).toEqual([

@@ -24,6 +24,8 @@ const optionTitles: Readonly<Record<string, string>> = {
   sheet: 'Sheet',
   percent: 'Percentages',
   controls: 'Control characters',
+  apostrophes: 'Apostrophes before -, +, = or @',
+  bounds: 'Bounds of arrays',
   columns: 'References',
   header: 'First line',
 };
@@ -45,6 +47,9 @@ const choiceLabels: Readonly<Record<string, string>> = {
   'percent number': 'As numbers: 52% is 52',
   'controls remove': 'Remove them',
   'controls space': 'Replace them with spaces',
+  'apostrophes remove': 'Remove them',
+  'apostrophes keep': 'Keep them',
+  'bounds drop': 'Keep only the items',
   'header yes': 'Is a header',
   'header no': 'Is a row',
 };
