@@ -8,7 +8,7 @@ export interface ProviderSession {
   readonly accessToken: string;
   readonly refreshToken: string | null;
   readonly idToken: string | null;
-  /** The scope that the provider has granted at the sign-in. Absent from a session that version 0.7.0 has stored. */
+  /** The scope that the provider has granted at the sign-in. A stored session can lack it. */
   readonly scope?: string | undefined;
   /** When the access token should be renewed, by the browser's wall clock. Null if the provider has not told its lifetime. */
   readonly renewAt: number | null;

@@ -64,12 +64,6 @@ export function toLatinStem(text: string): string {
   return stem === '' ? `0${hash}` : `${stem}_${hash}`;
 }
 
-/**
- * The namings that an import tries, in this order. Versions 0.6 and 0.7 have declared the names with hashes. A hash means only one
- * text, whereas several texts can have the same transliteration.
- */
-export const namings: readonly Naming[] = [toLatinStem, toNameStem];
-
 /** Tests names with the parser of declarations, which knows the reserved ones. */
 function canDeclare(spaceName: string, fieldName: string): boolean {
   const space = { singular: 'row', plural: 'rows', fields: [{ name: fieldName, type: 'string' }] };
@@ -88,18 +82,11 @@ export function deriveSpaceName(title: string, toStem: Naming = toNameStem): str
 const symbolWords: Readonly<Record<string, string>> = { '€': 'eur', $: 'usd', '£': 'gbp', '%': 'percent' };
 
 /** Returns the names that a header can have, each more specific than the last: `price`, `price_eur` and `price_4f1c2` for `Price (€)`. */
-export function listHeaderStems(
-  header: string,
-  toStem: Naming = toNameStem,
-): readonly [plain: string, spelled: string, hashed: string] {
-  const stem = toStem(header);
+export function listHeaderStems(header: string): readonly [plain: string, spelled: string, hashed: string] {
+  const stem = toNameStem(header);
   const spelledHeader = header.replaceAll(/[€$£%]/g, (symbol) => ` ${symbolWords[symbol]} `);
-  return [stem, toStem(spelledHeader), `${stem}_${hashText(header)}`];
+  return [stem, toNameStem(spelledHeader), `${stem}_${hashText(header)}`];
 }
-
-/** True if the plain name of a header lacks a symbol, or the end of the text. */
-export const isShortenedInName = (header: string): boolean =>
-  /[%#\p{S}]/u.test(header) || header.length > maxStemLength;
 
 /** Returns the first name of a header that no other header can have. */
 function chooseStem(header: string, headers: readonly string[]): string {

@@ -1,11 +1,12 @@
 import { toPresentSpaceName } from '../../records/model/former-names.js';
 import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import { normalizeHeader } from '../read/headers.js';
-import { deriveSpaceName, namings, type Naming } from './derived-names.js';
+import { deriveSpaceName, toLatinStem, toNameStem, type Naming } from './derived-names.js';
 
 /** Finds the space `order_items` for the titles `order_items`, `Order Items` and `OrderItem`, and for a former name of the space. */
 export function findSpaceByTitle(title: string, spaces: readonly Space[]): Space | undefined {
-  return namings.map((naming) => findByNaming(title, spaces, naming)).find((space) => space !== undefined);
+  // Titles with the same transliteration get names with hashes, of which each means only one title.
+  return findByNaming(title, spaces, toLatinStem) ?? findByNaming(title, spaces, toNameStem);
 }
 
 function findByNaming(title: string, spaces: readonly Space[], naming: Naming): Space | undefined {

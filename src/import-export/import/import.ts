@@ -71,8 +71,7 @@ export class Importer {
   async computeDigest(source: ByteSource): Promise<string> {
     const { upsertKey, read, reformatted } = this.options;
     const upsertKeyNames = upsertKey?.map(({ name }) => name);
-    // JSON.stringify leaves out options that are not set. So version 0.5, which has fewer options, computes the same digest, and an
-    // import that it has begun can be resumed.
+    // JSON.stringify leaves out options that are not set. So a new option does not change the digests in stored journals.
     const settings = [this.#job.space.name, this.#format, upsertKeyNames, { ...read, reformatted }];
 
     const hash = createHash('sha256').update(JSON.stringify(settings));

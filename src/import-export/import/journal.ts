@@ -50,7 +50,7 @@ const entrySchema = z.discriminatedUnion('is', [
     refused: z.array(z.number()),
     lastId: idPartsSchema.optional(),
   }),
-  // A journal of version 0.5 lacks `rows`.
+  // A stored journal can lack `rows`.
   z.object({ is: z.literal('complete'), rows: importedRowsSchema.optional() }),
 ]);
 type JournalEntry = z.output<typeof entrySchema>;

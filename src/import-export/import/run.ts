@@ -66,7 +66,7 @@ export interface ImportRun {
   readonly hasBegun: boolean;
   /** True for an import from the command line. It moves the id sequence past the file's ids, keeps its update times, and ignores `transitions`. */
   readonly isByOperator: boolean;
-  /** True for a run that version 0.6 or earlier has begun, which has not written parents first. */
+  /** True for a resumed run whose journal has the rows in the order of the file, not with parents first. */
   readonly hasFileOrder?: boolean;
   /** The batches that need not be sent again. */
   readonly checkpoints?: readonly ImportCheckpoint[];

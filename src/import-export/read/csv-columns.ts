@@ -1,5 +1,4 @@
-import { quoteForShell } from '../../base/shell-words.js';
-import { toNameStem, listHeaderStems, isShortenedInName, namings } from '../folder/derived-names.js';
+import { toNameStem, listHeaderStems } from '../folder/derived-names.js';
 import { formatPositionName, isPositionName, skipTarget } from './column-mapping.js';
 import { ignoreCell, type ColumnReader, type FileReadContext } from './columns.js';
 import type { CsvHeader } from './csv-header.js';
@@ -8,7 +7,6 @@ import {
   describeDuplicateHeader,
   getFilledField,
   removeCommas,
-  formatTarget,
   type HeaderMatcher,
   type ColumnTarget,
 } from './headers.js';
@@ -60,7 +58,7 @@ export function matchNames(file: FileColumns, context: FileReadContext): ColumnM
     if (target === undefined) return { index, name, target, isMapped, isIgnored };
     return { index, name: name || formatPositionName(index), target, isMapped, isIgnored };
   });
-  return { columns, problems: [...mapped.problems, ...askAboutNamesakes(columns, file.headerLine, headers)] };
+  return { columns, problems: mapped.problems };
 }
 
 /** Returns a function to call for each column in turn. The position counts only if a header is missing, or equals an earlier header. */
@@ -72,7 +70,7 @@ function createTargetFinder({ headers, warnings }: FileReadContext) {
     const count = (counts.get(name) ?? 0) + 1;
     counts.set(name, count);
     // The last match counts, so the stems are listed by rising priority.
-    const stems = namings.toReversed().flatMap((naming) => listHeaderStems(name, naming));
+    const stems = listHeaderStems(name);
     const numbered = stems.flatMap((stem) => headers.findDerived(`${stem}_${count}`) ?? []);
     if (count === 1 || numbered.length === 0)
       return headers.find(name) ?? headers.findDerived(toNameStem(name));
@@ -82,27 +80,6 @@ function createTargetFinder({ headers, warnings }: FileReadContext) {
     );
     return numbered.at(-1);
   };
-}
-
-/** Version 0.6 has proposed `price` and `price_2` for `Price (€)` and `Price ($)`. These names do not tell which field is which. */
-function askAboutNamesakes(
-  columns: readonly MatchedColumn[],
-  line: number | null,
-  headers: HeaderMatcher,
-): readonly FileProblem[] {
-  const filledTargets = new Set(columns.map(({ target }) => target));
-  return columns.flatMap(({ name, target, isMapped }) => {
-    if (isMapped || typeof target !== 'object' || !isShortenedInName(name)) return [];
-    const stem = toNameStem(name);
-    const namesake = headers.findDerived(`${stem}_2`);
-    if (typeof namesake !== 'object' || filledTargets.has(namesake) || target !== headers.findDerived(stem))
-      return [];
-
-    const choices = [target, namesake].map((choice) => `${name}=${formatTarget(choice)}`);
-    const flags = choices.map((choice) => `--columns ${quoteForShell(choice)}`);
-    const message = `${quoteExcerpt(name)} can mean several fields: use ${flags.join(' or ')}`;
-    return { line, column: name, message, question: { option: 'columns', choices } };
-  });
 }
 
 /** Like `matchNames`, for a CSV file or a sheet. There, unknown and duplicate columns are problems of the whole file. */

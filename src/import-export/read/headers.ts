@@ -1,7 +1,7 @@
 import { getFormerNameMap, toFormerField } from '../../records/model/former-names.js';
 import { camelCase } from '../../records/model/names.js';
 import { getRelationName, type Space, type SpaceField } from '../../records/model/space.js';
-import { listHeaderStems, namings, type Naming } from '../folder/derived-names.js';
+import { listHeaderStems } from '../folder/derived-names.js';
 import { quoteExcerpt, type FileProblem, type LabelTarget, type OptionQuestion } from './row-file.js';
 
 /**
@@ -100,16 +100,8 @@ export class HeaderMatcher {
   }
 
   #findStored(header: string): ColumnTarget | undefined {
-    for (const naming of namings) {
-      const target = this.#findByNaming(header, naming);
-      if (target !== undefined) return target;
-    }
-    return undefined;
-  }
-
-  #findByNaming(header: string, naming: Naming): ColumnTarget | undefined {
     const normalized = normalizeHeader(header);
-    const [plain, spelled, hashed] = listHeaderStems(header.trim(), naming);
+    const [plain, spelled, hashed] = listHeaderStems(header.trim());
     const exactTarget = this.#targetsByName.get(header.trim()) ?? this.findDerived(hashed);
     const spelledTarget = spelled === plain ? undefined : this.findDerived(spelled);
     const roughTarget =

@@ -109,7 +109,7 @@ export class ProgressWriter {
   ): Promise<BatchOutcome> {
     const { queue, task } = this.#context;
     const { batch, bucket } = forwarded;
-    // `is_applied` stays false, because a gateway of version 0.6.0 would take the whole task for complete.
+    // `is_applied` stays false, because it would mean that the whole task is complete.
     await noteForwarding(queue, task, { ...forwarded, is_applied: false });
     const outcome = await this.#send(work, { batch, bucket, batchRows, isForwarded: true });
     if ('error' in outcome) return (await this.#confirmIfApplied(forwarded)) ?? outcome;

@@ -69,13 +69,10 @@ test('each import finds the fields that are named after its headers', () => {
   expect(headers.map((header) => matcher.find(header))).toEqual(space.fields);
 });
 
-test('a file still finds the names with hashes that version 0.7.0 has declared', () => {
-  const fields = ['column_0bd391', 'fio'].map((name) => ({ name, type: 'string' }));
+test('a file prefers the space with its hash to one with the same transliteration', () => {
+  const fields = [{ name: 'id', type: 'string' }];
   const { spaces } = parseDeclaration({ table_055223: { fields }, sotrudniki: { fields } });
-  const space = findSpace('table_055223', spaces);
-  expect(findSpaceByTitle('сотрудники', spaces)).toBe(space);
-  const matcher = new HeaderMatcher(space, space.fields);
-  expect(['ФИО', 'FIO'].map((header) => matcher.find(header))).toEqual(space.fields);
+  expect(findSpaceByTitle('сотрудники', spaces)?.name).toBe('table_055223');
 });
 
 describe('the order of files', () => {

@@ -46,19 +46,6 @@ test('similar headers find their proposed fields in any order, and without each 
   await fc.assert(property, { numRuns: 30 });
 }, 30_000);
 
-test.each(['id,Price ($),Price (€)\n1,5,4', 'id,Price ($)\n1,5', '{"Price ($)":"5"}'])(
-  'numbered fields do not say where %j belongs',
-  async (content) => {
-    const space = spaceOf(['price', 'price_2']);
-    expect((await read(space, content)).problems[0]?.question).toEqual({
-      option: 'columns',
-      choices: ['Price ($)=price', 'Price ($)=price2'],
-    });
-    const { values, messages } = await read(space, content, { columns: ['Price ($)=price2'] });
-    expect([values[0]?.[2], messages]).toEqual(['5', []]);
-  },
-);
-
 test.each([
   ['Price,Price\n4,5', ['price', 'price_2'], 'their order decides'],
   ['4,5\n6,7', ['column_1', 'column_2'], 'Line 1 is read as a row'],

@@ -10,7 +10,7 @@ local cursor_key = {}
 -- {NAME, secret, the time until which unsigned cursors are accepted}
 local NAME = 'records_cursor_key'
 local SECRET_BYTES = 32
--- Gateways of version 0.10.0 sign nothing. Their cursors must outlast the upgrade of all gateways, and then the usual age of the log.
+-- A log that is older than its key has unsigned cursors. They must outlast the upgrade of all gateways, and then the usual age of the log.
 local UPGRADE_SECONDS = 7 * 86400
 
 --- On the leader, before it creates the log: a log without a key stems from an earlier version. Idempotent.

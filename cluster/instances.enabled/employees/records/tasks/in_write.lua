@@ -32,7 +32,7 @@ local in_write = {}
 ---@field enqueued EnqueuedTask[]
 ---@field completed CompletedTask?
 
----@class GivenStart Asks for the start of a task with `each`. It is in the `extras` of a write, which older nodes ignore.
+---@class GivenStart Asks for the start of a task with `each`. It is in the `extras` of a write.
 ---@field index integer The task in `enqueued`, from 0.
 ---@field hash string? That of the gateway's declaration.
 ---@field space string The space that the task traverses.

@@ -8,7 +8,7 @@ local tracking = require('records.tasks.tracking')
 
 local progress = {}
 
----@class EachPayload The key `each` of a payload. Version 0.6.0 finds no `args` in such a payload, and so cannot run it as a plain task.
+---@class EachPayload The key `each` of a payload. Such a payload has no `args` of its own.
 ---@field args string JSON.
 ---@field progress Progress? Absent before the first batch, and in the task of one row.
 ---@field earlier_attempts integer? The attempts up to the last that has yielded. They are not shown.

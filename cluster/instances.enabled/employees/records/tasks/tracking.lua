@@ -152,7 +152,7 @@ end
 ---@param facts Tracking
 ---@return TrackedState, RowCounts?
 function tracking.get_status(task_id, facts)
-    -- A leader of an older version notes no ending, so nothing can be promised.
+    -- A stored record can lack the ending of its task, of which nothing can then be promised.
     local state, counts = facts.ending or 'failed', facts.counts
     local task = storage.tasks():get(task_id)
     if task ~= nil then
