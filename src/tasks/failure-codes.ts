@@ -27,7 +27,7 @@ export const taskFailureCodes = {
   },
   SELECTION_LOST: {
     cause:
-      "A task with `each` and `as: 'caller'` has waited longer than the change log reaches, and cannot tell which rows are newer than its request.",
+      "A task with `each` and `as: 'caller'` cannot tell which rows are newer than its request: it has waited longer than the change log reaches, or the log of its space was reset.",
     remedy: 'Cancel the task, and let the user start it again.',
   },
   CALLER_OUTDATED: {

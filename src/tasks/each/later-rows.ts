@@ -1,9 +1,8 @@
 import { z } from 'zod';
-import { claimFirstOccurrence } from '../../base/first-occurrence.js';
 import { OperationError } from '../../extensions/api.js';
 import { readRowId, type Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
-import type { QueueReply, QueueRequest } from '../../records/protocol/task-calls.js';
+import type { QueueRequest } from '../../records/protocol/task-calls.js';
 import type { Shard } from '../../shards/shards.js';
 import { createTimeoutError } from '../failures.js';
 import { type AttemptContext, getTraversalId } from '../task-call.js';
@@ -30,7 +29,7 @@ const createLostError = ({ name }: Space): Error =>
     `The change log no longer shows which rows of ${name} are newer than the task. Cancel the task, and let the user start it again`,
   );
 
-/** Finds the later rows of one attempt, and warns if the log cannot have them. */
+/** Finds the later rows of one attempt. */
 export class LaterRows {
   readonly #context: AttemptContext;
   readonly #space: Space;
@@ -44,7 +43,7 @@ export class LaterRows {
 
   /**
    * Resolves to the rows that are not later. The rows must have been read before this call. `lastKey` is the last key of the traversal.
-   * Rejects like a read. A traversal fails for good if the log has dropped what it needs.
+   * Rejects like a read. A traversal fails for good if the log lacks what it needs.
    */
   async exclude<Entry extends { readonly row: Row }>(
     entries: readonly Entry[],
@@ -52,7 +51,9 @@ export class LaterRows {
   ): Promise<readonly Entry[]> {
     const { task, queue } = this.#context;
     const start = task.each?.start;
-    if (this.#needsStart && start === undefined) this.#warnOnce('an older version has stored it');
+    // A row that was set aside has passed this test before.
+    const isTraversal = lastKey !== undefined;
+    if (isTraversal && this.#needsStart && start === undefined) throw createLostError(this.#space);
     if (!this.#canHaveMarks) return entries;
 
     const space = this.#space;
@@ -66,8 +67,6 @@ export class LaterRows {
       ...(start !== undefined && { start }),
     };
     const indexesByShard = await Promise.all(queue.shards.all.map((shard) => this.#askShard(shard, lookup)));
-    // A row that was set aside has passed this test before.
-    const isTraversal = lastKey !== undefined;
     if (this.#isLost && isTraversal) throw createLostError(space);
     const laterIndexes = new Set(indexesByShard.flat());
     return entries.filter((_, index) => !laterIndexes.has(index));
@@ -106,7 +105,8 @@ export class LaterRows {
     const deadlineAt = clock.now() + kind.timeoutMs;
     while (true) {
       const reply = await queue.callShard({ shard }, 'find_later_rows', lookup);
-      if (lookup.start !== undefined) this.#checkLog(reply);
+      if (lookup.start !== undefined)
+        this.#isLost ||= reply.is_lost || reply.has_new_gap || !reply.is_recorded;
       this.#hasMarks ||= reply.has_marks;
       if (!reply.is_behind) return reply.later;
 
@@ -114,25 +114,5 @@ export class LaterRows {
       // The next attempt continues in the log.
       if (clock.now() >= deadlineAt) throw createTimeoutError(kind);
     }
-  }
-
-  #checkLog(reply: QueueReply<'find_later_rows'>): void {
-    const { name } = this.#space;
-    if (!reply.is_recorded) this.#warnOnce(`the change log does not record ${name}`);
-    this.#isLost ||= reply.is_lost;
-    if (reply.has_new_gap && !reply.is_lost)
-      this.#warn(`the change log lacks some changes of ${name} since then`);
-  }
-
-  /** For a reason that all tasks of the kind can have. */
-  #warnOnce(reason: string): void {
-    if (claimFirstOccurrence(this.#context.kind, `later rows: ${reason}`)) this.#warn(reason);
-  }
-
-  #warn(reason: string): void {
-    const { kind, task } = this.#context;
-    process.emitWarning(
-      `${kind.place}: the task ${task.id} of ${kind.name} can visit rows that were added after it was enqueued, because ${reason}. Check what it has written`,
-    );
   }
 }

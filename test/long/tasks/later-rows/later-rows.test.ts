@@ -44,8 +44,9 @@ beforeEach(() => {
   return () => spy.mockRestore();
 });
 
-const expectWarning = (reason: string) =>
-  expect(warnings).toEqual([expect.stringContaining(`added after it was enqueued, because ${reason}`)]);
+const hasLostTask = `return box.space['records.tasks']:pairs():any(function(task)
+  return task.failure ~= nil and task.failure.code == 'SELECTION_LOST'
+end)`;
 
 async function openGateway(cluster: TestCluster): Promise<TestGateway> {
   await waitForSchema(cluster);
@@ -205,21 +206,40 @@ test('a task that overflows the change log keeps later rows, and fails if it has
   const isTrimmed = `return box.space['records.changes']:len() <= 700`;
   await waitFor('the log has dropped changes', () => lua(isTrimmed), { timeoutMs: 30_000 });
   await lua(resume);
-  const isLost = `return box.space['records.tasks']:pairs():any(function(task)
-    return task.failure ~= nil and task.failure.code == 'SELECTION_LOST'
-  end)`;
-  await waitFor('the task has failed', () => lua(isLost));
+  await waitFor('the task has failed', () => lua(hasLostTask));
   expect(probe.calls).toEqual([]);
 });
 
-test('without a change log, a task still skips its copies, and warns of other rows', async () => {
-  const { gateway } = await startProject(['a1'], { changes: false });
+test('without a change log, a selection is refused, and a task with at still skips its copies', async () => {
+  const { gateway, lua } = await startProject(['a1'], { changes: false });
   await addPages(gateway, 'uuids', 3);
-  probe.behave = () => ({ add: createRow('uuids', 'copy') });
-  await write(gateway, 'uuids', { kind: 'AsCaller' });
+  const rows = createRows('uuids', 'refused', 1);
+  await expect(write(gateway, 'uuids', { kind: 'AsCaller', rows })).rejects.toThrow(
+    /does not record uuids.+at: new Date/,
+  );
+  expect(await lua(`return box.space['records.tasks']:len()`)).toBe(0);
 
+  probe.behave = () => ({ add: createRow('uuids', 'copy') });
+  await write(gateway, 'uuids', { kind: 'AsCaller', at: new Date().toISOString() });
   expect(await waitForVisits(probe)).toEqual({ old: 600 });
-  expectWarning('the change log does not record uuids');
+  expect(warnings).toEqual([]);
+});
+
+test('a selection fails if rows were added while the log did not record them', async () => {
+  const { gateway, lua } = await startProject(['a1']);
+  const setRecording = (isOn: boolean) =>
+    lua(`require('records.changes.recorded_spaces').configure(${isOn})
+      require('records.changes.recorder').mark_spaces()`);
+  await addPages(gateway, 'uuids', 1);
+  await lua(pause);
+  await write(gateway, 'uuids', { kind: 'AsCaller' });
+  await setRecording(false);
+  await write(gateway, 'uuids', { rows: createRows('uuids', 'later', 40) });
+  await setRecording(true);
+  await lua(resume);
+
+  await waitFor('the task has failed', () => lua(hasLostTask));
+  expect(probe.calls).toEqual([]);
 });
 
 test('a new leader knows the rows that came later, and the copies', async () => {

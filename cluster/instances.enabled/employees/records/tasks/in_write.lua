@@ -169,7 +169,7 @@ function in_write.store_starts(added, starts)
         local task = added[given.index + 1]
         if task ~= nil then
             local payload = task.payload
-            payload.each.start = later_rows.build_start(given)
+            payload.each.start = later_rows.build_start(given, task.kind)
             storage.tasks():update(task.id, {{'=', 'payload', payload}, {'=', 'size', queue.measure(payload)}})
         end
     end

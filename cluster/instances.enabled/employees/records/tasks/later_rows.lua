@@ -34,8 +34,8 @@ local later_rows = {}
 ---@field space string The stored name.
 ---@field max_id number? The last id that the task visits, if its space has integer ids. Higher ids need no marks.
 ---@field position LogPosition? The last entry of the log that was read.
----@field has_gap boolean? True if the log has lacked some changes since the start.
----@field is_lost boolean? True if the log has dropped entries since the start that were not read. Later rows are then unknown.
+---@field has_gap boolean? True if the log lacks the position of the start, so that the times of its entries decide.
+---@field is_lost boolean? True if the log lacks changes since the start that were not read. Later rows are then unknown.
 ---@field expires_at number By tasks/clock.lua.
 
 ---@class LaterRowsRequest
@@ -112,10 +112,19 @@ function later_rows.find_log_end(request)
     return {shard = get_shard_name(), position = name and recorder.position(name)}
 end
 
--- Returns the start of a task that the open transaction enqueues. Must follow the steps, whose rows are not later.
+local NOT_RECORDED = 'The change log does not record %s, so the task %s cannot tell which rows are newer than its request. Turn the log '
+    .. 'on, or enqueue the task with { at: new Date() } to let it visit newer rows too'
+
+-- Returns the start of a task that the open transaction enqueues. Must follow the steps, whose rows are not later. Raises a rejection if
+-- the space has no log.
 ---@param given GivenStart
+---@param kind string
 ---@return EachStart
-function later_rows.build_start(given)
+function later_rows.build_start(given, kind)
+    local name = spaces.catalog(given.hash).stored_names[given.space]
+    if name ~= nil and not recorder.is_recorded(name) then
+        validation.lack(NOT_RECORDED:format(given.space, kind))
+    end
     local positions = setmetatable(table.copy(given.positions or {}), {__serialize = 'map'})
     local log_end = later_rows.find_log_end(given)
     positions[log_end.shard] = log_end.position
@@ -131,10 +140,17 @@ local function is_in_log(name, position)
     return entry ~= nil and entry[AT] == position[2]
 end
 
+-- True if no entry between a position and the first one of the log is missing.
 ---@param position LogPosition?
-local function has_dropped_next_entry(name, position)
+local function is_followed_by_log(name, position)
+    return is_in_log(name, position) or (position ~= nil and log.index():min(name)[NUMBER] == position[1] + 1)
+end
+
+-- True if the log begins before the start of a task. So does that of a shard which has joined since, and has all its changes.
+---@param start EachStart
+local function reaches_back_to(name, start)
     local first = log.index():min(name)
-    return position ~= nil and first ~= nil and first[NUMBER] > position[1] + 1
+    return first[AT] <= start.at or (first[NUMBER] == 1 and start.positions[get_shard_name()] == nil)
 end
 
 -- Marks the rows of one batch of the log. Returns true if further entries follow.
@@ -143,20 +159,20 @@ end
 local function read_log(request, traversal, space)
     local position = traversal.position or request.start.positions[get_shard_name()]
     local after = 0
-    if is_in_log(space.name, position) then
+    if is_followed_by_log(space.name, position) then
         after = position[1]
     else
         traversal.has_gap = true
-        traversal.is_lost = traversal.is_lost or has_dropped_next_entry(space.name, position)
+        traversal.is_lost = traversal.is_lost or not reaches_back_to(space.name, request.start)
     end
 
     for _, entry in ipairs((log.read(space.name, after, BATCH))) do
-        if entry[KIND] == 'reset' then
-            traversal.has_gap = true
-        end
-        local is_addition = entry[KIND] == 'change' and entry[PREVIOUS] == nil and entry[ROW] ~= nil
         -- Without its position, the start is only known by the clock.
         local is_later = not traversal.has_gap or entry[AT] > request.start.at
+        if is_later and entry[KIND] == 'reset' and entry[NUMBER] > 1 then
+            traversal.is_lost = true
+        end
+        local is_addition = entry[KIND] == 'change' and entry[PREVIOUS] == nil and entry[ROW] ~= nil
         if is_addition and is_later then
             mark(request.id, traversal, space, entry[ROW])
         end
@@ -189,7 +205,7 @@ local function list_marked(request, space)
 end
 
 -- Tells which of some rows are later. From the first call on, the writes of the task mark their rows. With `is_behind`, the reply is
--- incomplete, and the gateway repeats the request. Only the first reply after a gap in the log has `has_new_gap`.
+-- incomplete, and the gateway repeats the request. Only the first reply with `is_lost` has `has_new_gap`.
 ---@param request LaterRowsRequest
 function later_rows.find(request)
     local space = spaces.catalog(request.hash):find(request.space)
@@ -212,7 +228,7 @@ function later_rows.find(request)
     end
     return {
         later = list_marked(request, space), is_behind = is_behind, is_recorded = is_recorded,
-        has_new_gap = traversal.has_gap ~= earlier.has_gap, is_lost = traversal.is_lost, has_marks = has_marks(request.id),
+        has_new_gap = traversal.is_lost == true and not earlier.is_lost, is_lost = traversal.is_lost, has_marks = has_marks(request.id),
     }
 end
 
