@@ -14,7 +14,9 @@ import { isKindIdle } from './project.js';
 
 /* A change task is slower than the writes to its space. Each test continues the one before. */
 
-const maxLogRows = 2_000;
+const maxLogRows = 1_000;
+/** The limit of a backlog is not lower than this, so that a batch of bulk work cannot use up the room of other writes. */
+const maxBacklogRows = 10_000;
 const spaces = {
   teams: { fields: fieldsOf('id:unsigned name:string?') },
   users: {
@@ -71,7 +73,7 @@ async function importUsers(count: number) {
 /** Writes in Lua, which no backlog holds up. */
 async function overfill(): Promise<void> {
   const first = lastId + 1;
-  lastId += maxLogRows + 500;
+  lastId += maxBacklogRows + 500;
   await insertRows(cluster(), { space: 'users', first, last: lastId, row: '{id, 1}' });
   await waitFor('the backlog is full', async () => (await readShare()) >= 1);
 }
@@ -89,12 +91,12 @@ afterAll(() => gateway?.stop());
 
 test('an import waits for the task, while other writes go on, and no change is lost', async () => {
   const gate = holdTasks();
-  const importing = importUsers(3 * maxLogRows);
+  const importing = importUsers(maxBacklogRows + 500);
   await waitFor('the import is held up', async () => (await readShare()) >= 0.75);
 
   await gateway.ask('mutation { addTeam(input: { id: 1 }) { bookmark } }');
   await addUser('teamId: 1');
-  expect(await countUsers()).toBeLessThan(1.5 * maxLogRows);
+  expect(await countUsers()).toBeLessThan(maxBacklogRows);
   gate.resolve();
 
   expect(await importing).toMatchObject({ code: 0 });
@@ -144,7 +146,7 @@ test('a backlog does not shorten the history of another space', async () => {
 test('the backlog of one row refuses no write', async () => {
   const gate = holdTasks();
   const update100Times = `for _ = 1, 100 do box.space.users:update(1, {{'+', 'score', 10}}) end`;
-  for (let count = 0; count < 2 * maxLogRows; count += 100)
+  for (let count = 0; count < 1.2 * maxBacklogRows; count += 100)
     await lua(`box.atomic(function() ${update100Times} end)`);
   await expect(addUser()).resolves.toBeDefined();
   gate.resolve();
@@ -165,9 +167,9 @@ test('erase works with a full backlog, and tasks skip releases the writes', asyn
 
 test('an import waits for a gateway, and not for a task that was removed', async () => {
   await gateway.stop();
-  const importing = importUsers(3 * maxLogRows);
+  const importing = importUsers(maxBacklogRows + 500);
   await waitFor('the import is held up', async () => (await readShare()) >= 0.75);
-  expect(await countUsers()).toBeLessThan(lastId - maxLogRows);
+  expect(await countUsers()).toBeLessThan(lastId - 1_000);
 
   await writeOperations(cluster().definition.path, rescore);
   gateway = await startGateway(cluster());

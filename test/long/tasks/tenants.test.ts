@@ -43,7 +43,10 @@ export const tick = schedule({ cron: '* * * * * *', maxQueued: 1, maxQueuedBytes
 });
 `;
 
-const cluster = useCluster({ names: ['a1'], adjust: withSettings({ spaces, changes: { max_rows: 200 } }) });
+const cluster = useCluster({
+  names: ['a1'],
+  adjust: withSettings({ spaces, changes: { max_bytes: 2 * 2 ** 20 } }),
+});
 let gateway: GatewayWithTokens;
 let ann: Caller;
 let bob: Caller;

@@ -50,8 +50,12 @@ function retention.configure(given, list_backlogs)
 end
 
 -- The share of the log's capacity that this many entries with this many bytes take.
-function retention.get_share(rows, bytes)
+local function get_share(rows, bytes)
     return math.max(rows / settings.max_rows, bytes / settings.max_bytes)
+end
+
+function retention.get_max_rows()
+    return settings.max_rows
 end
 
 function retention.get_max_bytes()
@@ -175,7 +179,7 @@ function retention.sweep()
     end
     local backlogs = settings.list_backlogs()
     local is_early = fiber.clock() < (has_room(backlogs) and next_calm_sweep_at or next_full_sweep_at)
-    if is_early and retention.get_share(measure_excess(backlogs)) < URGENT_EXCESS then
+    if is_early and get_share(measure_excess(backlogs)) < URGENT_EXCESS then
         return false
     end
     if not has_room(backlogs) then

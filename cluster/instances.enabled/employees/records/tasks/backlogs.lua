@@ -1,6 +1,7 @@
 -- Keeps the changes that a change task has not read, its backlog, in the log, and limits it by holding up the writes to its space.
 --
--- A backlog does not count toward the limits of the log, but has the same limits once more. Its share of them decides:
+-- A backlog does not count toward the limits of the log, but has the same limits once more, and at least MIN_ROWS. Its share of them
+-- decides:
 --
 --   from 1/2   a row with a large part of the kind's tasks gives up its oldest ones: tasks/change_tasks.lua
 --   from 3/4   bulk work is refused, and waits: imports, tasks with `each` and expiry
@@ -28,6 +29,8 @@ local backlogs = {}
 ---@field bytes integer
 
 local BULK_SHARE = 3 / 4
+-- Bulk work passes its share by up to a batch of each writer, of at most 1,000 rows. The rest must leave room for the other writes.
+local MIN_ROWS = 10000
 -- The writes of other programs cannot be refused. Beyond this share of memtx.memory, or twice the bytes of the log, the oldest changes
 -- are given up, so that the node keeps working.
 local MAX_MEMORY_SHARE = 1 / 8
@@ -172,10 +175,16 @@ function backlogs.list_kept()
     return kept
 end
 
+---@param backlog Backlog
+local function measure_share(backlog)
+    local max_rows = math.max(retention.get_max_rows(), MIN_ROWS)
+    return math.max(backlog.rows / max_rows, backlog.bytes / retention.get_max_bytes())
+end
+
 --- Returns the share of its limits that the backlog of a kind takes.
 function backlogs.get_share(kind_name, space_name)
     local backlog = (by_space[space_name] or {})[kind_name]
-    return backlog and retention.get_share(backlog.rows, backlog.bytes) or 0
+    return backlog and measure_share(backlog) or 0
 end
 
 --- Releases the writes at once after the backlog of a kind was skipped.
@@ -187,7 +196,7 @@ end
 
 ---@param backlog Backlog
 local function holds_up(backlog, is_bulk)
-    if retention.get_share(backlog.rows, backlog.bytes) < (is_bulk and BULK_SHARE or 1) then
+    if measure_share(backlog) < (is_bulk and BULK_SHARE or 1) then
         return false
     end
     local announcement = find_recent_announcement(backlog.kind)

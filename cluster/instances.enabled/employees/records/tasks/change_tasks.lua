@@ -3,6 +3,7 @@
 --
 -- A full kind leaves the changes in the log: tasks/backlogs.lua. If the tasks of one row keep it full, the other rows would wait for days,
 -- and then their writes would be refused. So that row gives up its oldest blocked tasks instead, and keeps the newest.
+local backlogs = require('records.tasks.backlogs')
 local buckets = require('records.catalog.buckets')
 local history = require('records.changes.history')
 local json = require('json')
@@ -11,7 +12,6 @@ local long_lanes = require('records.tasks.long_lanes')
 local losses = require('records.tasks.losses')
 local queue = require('records.tasks.queue')
 local recorder = require('records.changes.recorder')
-local retention = require('records.changes.retention')
 local storage = require('records.tasks.storage')
 local trusted_clock = require('replicaset.trusted_clock')
 local wire = require('records.values.wire')
@@ -40,7 +40,7 @@ local MAX_DEPTH = 32
 -- Leaves room in a tuple for the other fields of a task, and for its error.
 local TUPLE_RESERVE_BYTES = 8192
 -- A backlog of this size is about to hold up the writes to its space.
-local URGENT_LOG_SHARE = 1 / 2
+local URGENT_SHARE = 1 / 2
 
 ---@class Subscription What one kind follows on this shard.
 ---@field kind DeclaredKind
@@ -208,17 +208,6 @@ local function find_last_dropped(space_name)
     return log.index():min(space_name)[NUMBER] - 1
 end
 
--- Estimates the share of the log that the entries after a cursor take.
-local function estimate_unread_share(space_name, cursor)
-    local unread = log.last(space_name)[NUMBER] - cursor
-    local count, bytes = 0, 0
-    for _, entry in log.index():pairs(space_name, {iterator = 'REQ'}):take(math.min(unread, BATCH.entries)) do
-        count = count + 1
-        bytes = bytes + entry:bsize()
-    end
-    return retention.get_share(unread, unread * bytes / math.max(1, count))
-end
-
 -- True if all entries after a cursor are known to need no task outside one lane.
 ---@param subscription Subscription
 local function is_only_lane_waiting(subscription, cursor, lane)
@@ -241,7 +230,7 @@ local function find_lane_to_shorten(subscription, cursor)
         return nil
     end
     local holds_up_others = lane.is_failing and not is_only_lane_waiting(subscription, cursor, lane.name)
-    if holds_up_others or estimate_unread_share(subscription.space.name, cursor) >= URGENT_LOG_SHARE then
+    if holds_up_others or backlogs.get_share(subscription.kind.name, subscription.space.name) >= URGENT_SHARE then
         return lane.name
     end
     return nil
