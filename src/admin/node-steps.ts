@@ -2,19 +2,13 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createTimeoutSignal } from '../base/clock.js';
 import { OperatorError } from '../base/errors.js';
-import { explainNotWritable } from '../replicaset/view.js';
+import { explainNotWritable, getCurrentStatus, type NodeView } from '../replicaset/view.js';
 import { listAllNodes, type ObservedShards } from '../shards/observed-shards.js';
 import { attachToShards } from '../shards/shards.js';
 import { hasExceededSlice, NodeError, type NodeErrorCode } from '../tarantool/errors.js';
-import { getNodeVersion, hasFeature, type NodeFeature, nodeFeatures } from '../tarantool/node-features.js';
-import type { NodeStatus } from '../tarantool/node-status.js';
+import { isOutdated, upgradeNodesAdvice } from '../tarantool/protocol-version.js';
 import { prepareStepCall, StepRefusedError, type StepCall } from './steps/step-protocol.js';
-import {
-  featuresByStep,
-  type NodeStepArguments,
-  type NodeStepName,
-  type NodeStepResult,
-} from './steps/step-table.js';
+import type { NodeStepArguments, NodeStepName, NodeStepResult } from './steps/step-table.js';
 import { WaitTracker } from './waits.js';
 
 /** Evaluates a Lua expression on a node, with the privileges of an operator. Resolves to output that contains its value. */
@@ -80,6 +74,11 @@ export class NodeSteps {
 
   isReachable(name: string): boolean {
     return listAllNodes(this.shards).some((node) => node.name === name && node.reach === 'reachable');
+  }
+
+  /** Refuses a command before its first step, if a reachable node would refuse a later step. */
+  assertUpgraded(): void {
+    assertUpgraded(listAllNodes(this.shards));
   }
 
   /** Tries a step once. Resolves to undefined if the node is unreachable, or if a fault or a failover interrupts the step. */
@@ -230,7 +229,7 @@ export class NodeSteps {
     call: StepCall<Result>,
     abandonSignals: readonly AbortSignal[],
   ): Promise<Attempt<Result>> {
-    this.#assertSupportsStep(node, call.step);
+    assertUpgraded(listAllNodes(this.shards).filter(({ name }) => name === node));
 
     const abandoned = new AbortController();
     const abandonCall = () => abandoned.abort();
@@ -259,34 +258,15 @@ export class NodeSteps {
       for (const signal of signals) signal.removeEventListener('abort', abandonCall);
     }
   }
-
-  /**
-   * Refuses a node that lacks the step. A version before 0.5, whose status has no `declaration`, lacks all. The step itself need not fail
-   * there: if newer Lua files have already been copied to the host, the old process would load them.
-   */
-  #assertSupportsStep(name: string, step: NodeStepName): void {
-    const node = listAllNodes(this.shards).find((candidate) => candidate.name === name);
-    if (node?.status?.declaration === undefined)
-      throw new OperatorError(`${name} is too old for this command`, [upgradeAdvice]);
-
-    const feature = featuresByStep[step];
-    if (feature !== undefined) assertNodeHasFeature(node, feature);
-  }
 }
 
-const upgradeAdvice = 'first restart it with this version of the package: docs/upgrading.md';
-
-/** @throws OperatorError */
-export function assertNodeHasFeature(
-  { name, status }: { readonly name: string; readonly status: NodeStatus | null },
-  feature: NodeFeature,
-): void {
-  if (hasFeature(status, feature)) return;
-  const version = getNodeVersion(status) ?? '0.4.0 or older';
-  throw new OperatorError(`${name} is too old for this command`, [
-    `it runs version ${version}, and needs ${nodeFeatures[feature]}`,
-    upgradeAdvice,
-  ]);
+function assertUpgraded(nodes: readonly NodeView[]): void {
+  const versions = nodes.flatMap((node) => {
+    const status = getCurrentStatus(node);
+    return status !== null && isOutdated(status) ? `${node.name} runs version ${status.packageVersion}` : [];
+  });
+  if (versions.length === 0) return;
+  throw new OperatorError('The nodes are older than this command', [...versions, upgradeNodesAdvice]);
 }
 
 const connectionFailures: ReadonlySet<NodeErrorCode> = new Set([

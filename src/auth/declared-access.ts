@@ -24,20 +24,17 @@ export const isWildcard = (permission: unknown): permission is string =>
 
 export const accessKeys = {
   visitors: {
-    since: '0.6.0',
     type: 'any',
     shape: shapes.permissions,
     description:
       "The permissions of [visitors](security.md#visitors), who send no token, such as `['articles:read']`. Signed-in users have them too.",
   },
   users: {
-    since: '0.6.0',
     type: 'any',
     shape: shapes.permissions,
     description: "The permissions of every signed-in user. `'*:read'` and `'*:write'` stand for all spaces.",
   },
   roles: {
-    since: '0.6.0',
     type: 'any',
     shape: shapes.permissionsByRole,
     description:

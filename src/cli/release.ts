@@ -3,15 +3,16 @@ import { extendForSpaces } from '../admin/waits.js';
 import { runInSlices } from '../base/slices.js';
 import type { CheckVerdict } from '../admin/checks/findings.js';
 import { checkOptions } from '../admin/checks/option-checks.js';
+import type { WritingCode } from '../admin/checks/changed-defaults.js';
 import { omitRuleAndOptionWarnings } from '../admin/checks/remaining-warnings.js';
 import type { NodeSteps } from '../admin/node-steps.js';
 import { findSchemaBreaks } from '../admin/release/breaks.js';
 import { describeCodeVersions } from '../admin/release/gateway-code.js';
-import type { ReleasedCode } from '../admin/release/newer-code.js';
 import { reportPlanProgress } from '../admin/release/leader-progress.js';
 import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
 import { locatePlanMessages, planRelease, type ReleasePlan } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';
+import { assertGatewaysFitProject } from '../admin/release/required-versions.js';
 import { findRulesWithoutIssuer, issuerRuleAdvice } from '../auth/issuer-rules.js';
 import { OperatorError } from '../base/errors.js';
 import { showReportedProgress, type Terminal } from '../base/terminal.js';
@@ -22,10 +23,10 @@ import { assertSafeOptions } from '../config/options/unsafe-options.js';
 import { warnOfDoubledFields } from '../extensions/database/plain-rows.js';
 import { loadProject } from '../extensions/load.js';
 import { findStaleTypesWarnings } from '../extensions/space-types.js';
-import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { assembleGatewaySchema } from '../graphql/build-schema.js';
 import { checkPlugins } from '../graphql/plugins.js';
 import { summarizeRuleMistakes } from '../records/model/rule-mistakes.js';
+import { listCurrentStatuses } from '../replicaset/view.js';
 import { listAllNodes } from '../shards/observed-shards.js';
 import { warnOfReturningKinds } from '../tasks/admin/followers.js';
 import { type OperatorSession, runAsOperator } from './cluster-command.js';
@@ -38,13 +39,12 @@ import { readMessageLocator } from './problem-locations.js';
 /* The plan of a release lists the steps, the warnings, and the obstacles that prevent the release. */
 
 /** The result of loading the project's custom operations and plugins. */
-interface ProjectReport extends ReleasedCode {
+interface ProjectReport extends WritingCode {
   readonly warnings: readonly string[];
   /** What the gateways would refuse, if they have the settings of this command. */
   readonly obstacles: readonly string[];
   readonly hasOperations: boolean;
   readonly codeDigest: string;
-  readonly tasks: readonly TaskKind[];
 }
 
 /** Without large spaces, a plan takes less than this time, also on a busy host. */
@@ -131,14 +131,7 @@ function describeReservation(
 }
 
 /** A release does not wait for a gateway that has stopped calling the nodes. */
-function describeUnseenGateways({
-  silentGateways,
-  refusesOutdatedGateways,
-}: ReleaseOutcome): readonly string[] {
-  if (!refusesOutdatedGateways)
-    return [
-      'A gateway that is frozen or cut off keeps its former rules, because not all nodes have version 0.11.0',
-    ];
+function describeUnseenGateways({ silentGateways }: ReleaseOutcome): readonly string[] {
   return silentGateways.map(({ host, hash, isRefused }) => {
     const state = isRefused ? 'The nodes refuse it' : 'It serves the former schema, with the same rules,';
     return `A gateway on ${host} does not respond, and has the declaration ${hash}. ${state} until it loads the new files`;
@@ -205,10 +198,11 @@ function runWithPrintedPlan(
     const project = await readOrReport(() => inspectProject(connection.configuration));
     if (project === null) return exitCodes.invalidUsage;
 
-    const planning = planRelease(nodes, cluster, {
-      testsAllConstraints: args.has('--all-constraints'),
-      code: project,
-    });
+    const { operations, routes, tasks } = project;
+    const statuses = listCurrentStatuses(listAllNodes(nodes.shards));
+    assertGatewaysFitProject({ ...connection.configuration, operations, routes, tasks }, statuses);
+
+    const planning = planRelease(nodes, cluster, { testsAllConstraints: args.has('--all-constraints') });
     const planOfLeaders = await showProgressIfSlow(planning, { terminal, nodes });
     if (args.has('--positions')) {
       terminal.say(renderLayouts(planOfLeaders));

@@ -12,14 +12,12 @@ export const defaultIdempotencyTtl = 600;
 /** The settings that roles/records.lua accepts. */
 export const roleKeys = {
   access: {
-    since: '0.6.0',
     type: 'any',
     shape: shapes.optionalMap,
     description:
       'The [permissions](security.md#permissions) of visitors, of all signed-in users, and of roles.',
   },
   changes: {
-    since: '0.5.0',
     type: 'any',
     shape: shapes.booleanOrMap,
     default: '`true`',
@@ -27,14 +25,12 @@ export const roleKeys = {
       'The limits of the [change log](changes.md). `false` turns off the log, which subscriptions, live queries, history and change tasks need.',
   },
   idempotency_max_records: {
-    since: '0.5.0',
     type: 'number',
     shape: shapes.positiveInteger,
     default: '`500000`',
     description: 'How many [results of mutations](limits.md#writes) the nodes store for retries.',
   },
   idempotency_ttl: {
-    since: '0.5.0',
     type: 'number',
     shape: shapes.positiveInteger,
     default: `\`${defaultIdempotencyTtl}\``,
@@ -42,7 +38,6 @@ export const roleKeys = {
       'For how many seconds a [retry](writes.md#retries) of a mutation is recognized. Must not be shorter than `REQUEST_TIMEOUT_MS`.',
   },
   isolation: {
-    since: '0.5.0',
     type: 'string',
     shape: oneOf(isolationLevels),
     default: '`serializable`',
@@ -50,14 +45,12 @@ export const roleKeys = {
       'The [isolation](own-operations.md#isolation) of custom mutations, routes and tasks that do not declare their own.',
   },
   read_own_writes: {
-    since: '0.7.0',
     type: 'boolean',
     default: '`true`',
     description:
       'With `false`, tasks, routes and mutations with two functions [read the rows as they were before their writes](own-operations.md#code-that-does-not-see-its-writes).',
   },
   rebuild_min_rows: {
-    since: '0.8.0',
     type: 'number',
     shape: shapes.positiveInteger,
     default: '`20000`',
@@ -65,13 +58,11 @@ export const roleKeys = {
       'From how many rows on a space is [rebuilt](releases.md#large-spaces) for a new index, instead of pausing its writes.',
   },
   removed_spaces: {
-    since: '0.8.0',
     type: 'list',
     shape: shapes.spaceNames,
     description: 'Former spaces that a [release](releases.md#drop-a-space) drops with all their rows.',
   },
   spaces: {
-    since: '0.5.0',
     type: 'any',
     shape: shapes.map,
     description: 'The [spaces](spaces.md) (tables) by name.',
@@ -81,7 +72,6 @@ export const roleKeys = {
 /** The keys of `changes`. Messages name the `unit`. */
 export const changeLogKeys = {
   max_bytes: {
-    since: '0.5.0',
     unit: 'bytes',
     type: 'number',
     shape: shapes.positiveInteger,
@@ -89,7 +79,6 @@ export const changeLogKeys = {
     description: 'The size of the change log, in bytes.',
   },
   max_rows: {
-    since: '0.5.0',
     unit: 'rows',
     type: 'number',
     shape: shapes.positiveInteger,
@@ -97,7 +86,6 @@ export const changeLogKeys = {
     description: 'How many changes the log keeps, for all spaces together.',
   },
   ttl: {
-    since: '0.5.0',
     unit: 'seconds',
     type: 'number',
     shape: shapes.positiveInteger,

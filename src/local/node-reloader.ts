@@ -160,7 +160,7 @@ export class NodeReloader {
   }
 
   async #plan(cluster: ClusterDefinition, text: string): Promise<ReleasePlan> {
-    const planning = planRelease(this.#nodes, cluster, { startsNodes: true, applied: this.#appliedCluster });
+    const planning = planRelease(this.#nodes, cluster, { applied: this.#appliedCluster });
     const planOfLeaders = await this.#showProgress('Checking the stored rows', (onProgress) =>
       reportPlanProgress(planning, { nodes: this.#nodes, onProgress }),
     );

@@ -3,7 +3,6 @@
  * Raft.
  */
 import type { ArchiveStatus } from '../tarantool/archive-status.js';
-import { hasFeature, type NodeFeature } from '../tarantool/node-features.js';
 import type { SicknessReason } from '../tarantool/node-health.js';
 import type {
   BucketStatus,
@@ -184,17 +183,11 @@ export function isSetUp(node: NodeView | undefined): boolean {
   if (node?.reach !== 'reachable' || node.status === null) return false;
 
   const { awaitsGrants, schemaVersion, readOnlyReason } = node.status;
-  // Older nodes do not report `awaitsGrants`, but store their first schema version only after the grants.
+  // The leader stores the first schema version after the grants, so a follower with that version has them.
   const hasGrants = awaitsGrants !== true && schemaVersion !== null;
   // Tarantool calls a node an orphan until it has synced with its peers, so grants can still arrive by replication.
   const isCatchingUp = readOnlyReason === 'orphan';
   return hasGrants && !isCatchingUp;
-}
-
-/** True if a leader is known, and has the feature. */
-export function hasLeaderFeature({ nodes, leader }: ReplicaSetView, feature: NodeFeature): boolean {
-  const status = nodes.find(({ name }) => name === leader)?.status ?? null;
-  return hasFeature(status, feature);
 }
 
 /** The leader decides, because a follower can lag. While there is no leader, the last status of any node counts. */

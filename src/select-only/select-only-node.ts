@@ -2,6 +2,7 @@ import { findSpace, type Space } from '../records/model/space.js';
 import { NodeError } from '../tarantool/errors.js';
 import type { BucketStatus, ReportedDeclarationProblem } from '../tarantool/node-status.js';
 import { TarantoolNode, type TarantoolNodeOptions } from '../tarantool/node.js';
+import { protocolVersion } from '../tarantool/protocol-version.js';
 import type { Reply } from '../tarantool/reply.js';
 import { BucketCoverage } from './bucket-coverage.js';
 import { NodeCatalog, type NodeSession } from './node-catalog.js';
@@ -141,6 +142,8 @@ class SelectOnlyNode extends TarantoolNode {
       // In select-only mode, a node has no id that changes with each start, so its permanent UUID stands in.
       boot_id: node.uuid,
       version: node.version,
+      // The gateway itself answers the calls of a select-only node.
+      protocol: protocolVersion,
       uptime: null,
       role: leader.name === name ? 'leader' : 'follower',
       term: leader.term,

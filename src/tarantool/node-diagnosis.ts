@@ -6,7 +6,6 @@ import { orNull, parseAs } from './node-status.js';
 export interface NodeDiagnosis {
   /** The time on the node's clock, in milliseconds since 1970. */
   readonly wallTimeMs: number;
-  /** Absent from nodes that run an older version of this package. */
   readonly clock?: ClockReport | undefined;
   /** The Tarantool user of this connection. */
   readonly user: string;
@@ -30,7 +29,7 @@ export interface NodeDiagnosis {
   readonly expiry?: readonly ExpiryReport[] | undefined;
   /** Only a leader reports it, while it rebuilds a space. */
   readonly rebuild?: RebuildProgress | undefined;
-  /** The constraints whose indexes are not built. Only a leader reports them, from version 0.9 on. */
+  /** The constraints whose indexes are not built. Only a leader reports them. */
   readonly pendingConstraints?: readonly PendingConstraint[] | undefined;
   /** Tarantool's `election_fencing_mode`; null if the node does not report it. */
   readonly fencing: string | null;
@@ -42,9 +41,9 @@ export interface NodeDiagnosis {
   readonly netMsgMax: number;
   /** The version of Tarantool, if the node replaces a private method of its `config`, and no test has run with that version. */
   readonly untestedConfigVersion?: string | undefined;
-  /** Tarantool's `wal_mode`. Absent from nodes that run an older version of this package. */
+  /** Tarantool's `wal_mode`. */
   readonly walMode?: string | undefined;
-  /** True if Tarantool 3 has started without `internal/config/extras.lua`. Absent from nodes before version 0.9.0. */
+  /** True if Tarantool 3 has started without `internal/config/extras.lua`. */
   readonly lacksStartHook?: boolean | undefined;
 }
 

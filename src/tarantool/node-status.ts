@@ -1,10 +1,11 @@
 /*
- * The status that the gateway polls from each Tarantool node, and its parser. An older node runs an earlier version of this package's Lua
- * application. In select-only mode, the gateway assembles the status itself.
+ * The status that the gateway polls from each Tarantool node, and its parser. In select-only mode, the gateway assembles the status
+ * itself, without the figures that only our Lua role knows.
  */
 import { z } from 'zod';
 import { type ArchiveStatus, archiveStatusSchema } from './archive-status.js';
 import { nodeHealthSchema, type NodeHealth } from './node-health.js';
+import { describeTooOld, inferProtocol, minProtocolVersion } from './protocol-version.js';
 import { type TasksStatus, tasksStatusSchema } from './tasks-status.js';
 
 /** The result of the Lua function `replicaset.status`. */
@@ -13,10 +14,13 @@ export interface NodeStatus {
   readonly instanceUuid: string;
   /** Changes with every start of the process. */
   readonly bootId: string;
+  /** The version of Tarantool. */
   readonly version: string;
+  /** The protocol of the Lua application: protocol-version.ts. */
+  readonly protocol: number;
   /** Null for a select-only node. */
   readonly uptimeSeconds: number | null;
-  /** The process id; null from older nodes. */
+  /** The process id; null for a select-only node. */
   readonly pid: number | null;
   readonly role: 'leader' | 'follower' | 'candidate';
   /** The Raft term that the node knows. */
@@ -28,52 +32,50 @@ export interface NodeStatus {
   readonly readOnlyReason: string | null;
   /** The log sequence number; -1 before the node has joined its replica set. */
   readonly lsn: number;
-  /** The number of the last migration; null before the first migration, and from older nodes. */
+  /** The number of the last migration; null before the first migration, and for a select-only node. */
   readonly schemaVersion: number | null;
-  /** True while the gateway's user lacks a grant that the node's config.yaml has; absent from older nodes. */
+  /** True while the gateway's user lacks a grant that the node's config.yaml has. */
   readonly awaitsGrants?: boolean | undefined;
-  /** Null from older nodes. */
+  /** Null for a select-only node. */
   readonly clocks: NodeClocks | null;
-  /** Null from older nodes. */
+  /** Null for a select-only node. */
   readonly memory: NodeMemory | null;
   /**
    * The fullest data directory of the node, its free bytes, and the bytes needed for the next snapshot and the logs until then.
-   * Absent from older nodes, and on systems other than Linux.
+   * Absent on systems other than Linux.
    */
   readonly disk?: { readonly directory: string; readonly free: number; readonly needed: number } | undefined;
-  /** Absent if the cluster has no archive, and from older nodes. */
+  /** Absent if the cluster has no archive. */
   readonly archive?: ArchiveStatus | undefined;
-  /** Absent if the shard has no tasks and is not paused, and from older nodes. */
+  /** Absent if the shard has no tasks and is not paused. */
   readonly tasks?: TasksStatus | undefined;
-  /** The members of the replica set; absent from older nodes. The quorum is null on Tarantool 2.6, where only config.yaml decides it. */
+  /** The members of the replica set. The quorum is null on Tarantool 2.6, where only config.yaml decides it. */
   readonly membership?:
     { readonly members: readonly RegisteredMember[]; readonly quorum: number | null } | undefined;
   /** The term whose leader has just announced a transfer of leadership or its shutdown to this node. */
   readonly handoverTerm?: number | undefined;
-  /** The version of the Lua application; absent from older nodes. */
+  /** The version of the Lua application; absent for a select-only node. */
   readonly packageVersion?: string | undefined;
-  /** Absent from older nodes. */
+  /** Absent for a select-only node. */
   readonly declaration?: DeclarationStatus | undefined;
-  /** True if the node can forward a connection of the gateway to another node; absent from older nodes. */
+  /** True if the node can forward a connection of the gateway to another node. */
   readonly canRelay?: boolean | undefined;
-  /** True if `records.pages` takes batches of all kinds of reads; absent from older nodes. */
+  /** True if `records.pages` takes batches of all kinds of reads. */
   readonly canReadBatches?: boolean | undefined;
-  /** True if a read can keep its moment across calls; absent from older nodes. */
-  readonly keepsMoments?: boolean | undefined;
-  /** Sorted by path; absent if there are no problems, and from older nodes. The list of the leader is the most complete. */
+  /** Sorted by path; absent if there are no problems. The list of the leader is the most complete. */
   readonly declarationProblems?: readonly ReportedDeclarationProblem[] | undefined;
   /** Absent unless the cluster is sharded. */
   readonly buckets?: BucketStatus | undefined;
-  /** Uncaught errors since the start of the node; absent from older nodes. */
+  /** Uncaught errors since the start of the node. */
   readonly fiberFailures?: readonly FiberFailure[] | undefined;
-  /** Absent from older nodes, on Tarantool 2.6, and without `roles.failover`. */
+  /** Absent on Tarantool 2.6, and without `roles.failover`. */
   readonly health?: NodeHealth | undefined;
   /** The nodes whose attempts to join through this node have failed; absent if there are no such nodes. */
   readonly disturbedJoins?: readonly DisturbedJoin[] | undefined;
   readonly replication: readonly ReplicationLinkStatus[];
 }
 
-/** The use of the node's memory for rows (`memtx.memory`), in bytes. Older nodes report only `used` and `limit`. */
+/** The use of the node's memory for rows (`memtx.memory`), in bytes. */
 export interface NodeMemory {
   readonly used: number;
   readonly limit: number;
@@ -93,7 +95,7 @@ export interface RegisteredMember {
 /** The declared spaces in the config.yaml that a node has loaded. */
 export interface DeclarationStatus {
   readonly hash: string;
-  /** Tells apart the declarations with that hash. Nodes before version 0.8 do not report it. */
+  /** Tells apart the declarations with that hash. */
   readonly variant?: string | undefined;
   /** The time since the node loaded the declaration. */
   readonly ageSeconds: number;
@@ -103,13 +105,11 @@ export interface DeclarationStatus {
   readonly ofGateways: readonly string[];
   /** The declarations that only commands such as `export` use. They also count as those of gateways. Absent if there are none. */
   readonly ofCommands?: readonly string[] | undefined;
-  /** True if a gateway has the same declaration as the node. Nodes before version 0.6 do not report it. */
+  /** True if a gateway has the same declaration as the node. */
   readonly hasGateways?: boolean | undefined;
-  /** The hosts from which gateways of version 0.5.0 have recently polled the node. Absent if there are none, and from older nodes. */
-  readonly olderGatewayHosts?: readonly string[] | undefined;
-  /** The recent gateways with another version than the node. Absent if there are none, and from nodes before version 0.7. */
+  /** The recent gateways with another version than the node. Absent if there are none. */
   readonly gatewayVersions?: readonly { readonly host: string; readonly version: string }[] | undefined;
-  /** The custom code of the recent gateways. Absent if there are none, and before version 0.11. */
+  /** The custom code of the recent gateways. Absent if there are none. */
   readonly gatewayCode?: readonly GatewayCode[] | undefined;
   /** The last release that the command `employee-gateway release` has completed; null before the first. */
   readonly release: {
@@ -260,7 +260,6 @@ const declarationSchema = z
     of_gateways: z.array(text).max(100).default([]),
     of_commands: z.array(text).max(100).optional(),
     has_gateways: z.boolean().optional(),
-    older_gateways: z.array(text).max(100).optional(),
     gateway_versions: z
       .array(z.object({ host: text, version: text }))
       .max(100)
@@ -280,7 +279,6 @@ const declarationSchema = z
       of_gateways,
       of_commands,
       has_gateways,
-      older_gateways,
       gateway_versions,
       gateway_code,
       needs_outline,
@@ -292,7 +290,6 @@ const declarationSchema = z
       ofGateways: of_gateways,
       ofCommands: of_commands,
       hasGateways: has_gateways,
-      olderGatewayHosts: older_gateways,
       gatewayVersions: gateway_versions,
       gatewayCode: gateway_code,
       needsOutline: needs_outline,
@@ -327,6 +324,7 @@ const statusSchema = z
     instance_uuid: z.string().min(1).max(500),
     boot_id: z.string().min(1).max(500),
     version: text,
+    protocol: count.optional(),
     uptime: z.number().min(0).nullable(),
     pid: orNull(count),
     role: z.enum(['leader', 'follower', 'candidate']),
@@ -347,7 +345,6 @@ const statusSchema = z
     handover_term: term.optional(),
     package_version: text.optional(),
     read_batches: z.boolean().optional(),
-    keeps_moments: z.boolean().optional(),
     can_relay: z.boolean().optional(),
     declaration: declarationSchema.optional(),
     declaration_problems: problemsSchema.nullish(),
@@ -369,10 +366,10 @@ const statusSchema = z
       awaits_grants,
       monotonic_time,
       wall_time,
+      protocol,
       package_version,
       can_relay,
       read_batches,
-      keeps_moments,
       declaration_problems,
       buckets,
       fiber_failures,
@@ -381,10 +378,10 @@ const statusSchema = z
       ...otherFields
     }): NodeStatus => ({
       ...otherFields,
+      protocol: protocol ?? inferProtocol(package_version),
       packageVersion: package_version,
       canRelay: can_relay,
       canReadBatches: read_batches,
-      keepsMoments: keeps_moments,
       declarationProblems: declaration_problems ?? undefined,
       buckets: buckets ?? undefined,
       fiberFailures: fiber_failures,
@@ -407,8 +404,12 @@ function convertClocks(monotonicSeconds: number | null, wallSeconds: number | nu
 
 const compiledStatusSchema = z.compile(statusSchema);
 
-export const parseNodeStatus = (reply: unknown): NodeStatus =>
-  parseAs(compiledStatusSchema, reply, 'a node status');
+/** Throws like `parseAs`, and also for a node that is too old to be used. */
+export function parseNodeStatus(reply: unknown): NodeStatus {
+  const status = parseAs(compiledStatusSchema, reply, 'a node status');
+  if (status.protocol < minProtocolVersion) throw new Error(describeTooOld(status.name));
+  return status;
+}
 
 /**
  * Parses a reply of a node. Throws an error that names every missing or invalid field, and says what was expected: `description`,

@@ -53,7 +53,6 @@ local function do_nothing() end
 local function start_fresh_instance()
     local load = new_loader()
     local formats = load('records.catalog.formats')
-    formats.announce = do_nothing
     formats.allow_editing = do_nothing
 
     -- A sample of rows is an observation, which cannot be repeated.
@@ -89,7 +88,7 @@ end
 
 -- Returns all that an instance knows. The first catalog is that of config.yaml.
 local function collect_knowledge(load)
-    local knowledge = {catalogs = {}, formats = {}, former_fields = {}}
+    local knowledge = {catalogs = {}, formats = {}}
     for i, catalog in ipairs(list_catalogs(load)) do
         knowledge.catalogs[i] = {
             declared = catalog.declared,
@@ -103,9 +102,6 @@ local function collect_knowledge(load)
     end
     for _, row in box.space._space:pairs({box.schema.SYSTEM_ID_MAX}, {iterator = 'GT'}) do
         knowledge.formats[row.name] = load('records.catalog.formats').read_shared(row.name)
-    end
-    for _, entry in ipairs(load('records.catalog.former_fields').list() or {}) do
-        knowledge.former_fields[entry.space] = entry.names
     end
     return knowledge
 end

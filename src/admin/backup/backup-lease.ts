@@ -71,7 +71,7 @@ export class BackupLease {
   async #readChunk(name: string, offset: number): Promise<Buffer> {
     const waits = new WaitTracker();
     for (;;) {
-      const encoded = await this.#try('backup.read', { id: this.#id, name, offset, accepts_plain: true });
+      const encoded = await this.#try('backup.read', { id: this.#id, name, offset });
       if (encoded === null) throw this.#createLostError();
       if (encoded !== undefined) return Buffer.from(encoded, 'base64url');
 

@@ -5,7 +5,6 @@ import { OperatorError } from '../../base/errors.js';
 import { showReportedProgress, type Terminal } from '../../base/terminal.js';
 import { BucketSet } from '../../shards/bucket-set.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
-import type { NodeStatus } from '../../tarantool/node-status.js';
 import type { NodeSteps } from '../node-steps.js';
 import { type CopiedShard, copySnapshots } from './copy-snapshots.js';
 import {
@@ -43,7 +42,6 @@ export async function createBackup(
 ): Promise<BackupManifest> {
   const { folder, terminal } = workspace;
   const statuses = listAllNodes(nodes.shards).flatMap(({ status }) => status ?? []);
-  assertLeadersSupportBackups(statuses);
 
   // A node reports its version with a build suffix, such as 2.6.0-0-g47aa4e01e.
   const versionOfNodes = statuses[0]?.version.split('-')[0];
@@ -80,15 +78,6 @@ export async function createBackup(
     await rm(folder, { recursive: true });
     throw error;
   }
-}
-
-/** A node whose status has no declaration is older than the Lua code that a backup needs. */
-function assertLeadersSupportBackups(statuses: readonly NodeStatus[]): void {
-  const outdatedLeader = statuses.find(({ writable, declaration }) => writable && declaration === undefined);
-  if (outdatedLeader === undefined) return;
-  throw new OperatorError(`${outdatedLeader.name} runs an older version of the package`, [
-    'see "By hand" in docs/backup.md',
-  ]);
 }
 
 /** Creates a folder that only this user can read. Rejects with OperatorError if it exists. */

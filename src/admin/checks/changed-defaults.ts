@@ -18,10 +18,14 @@ interface ProjectFacts extends WritingCode {
   readonly cluster: Pick<ClusterDefinition, 'isolation' | 'readOwnWrites' | 'defaultedOptions'>;
 }
 
-export const listChangedDefaults = (facts: ProjectFacts): readonly CheckVerdict[] => [
+export const listChangedCodeDefaults = (facts: ProjectFacts): readonly CheckVerdict[] => [
   ...warnOfIsolation(facts),
   ...warnOfOwnWrites(facts),
   ...warnOfStaleReads(facts),
+];
+
+export const listChangedDefaults = (facts: ProjectFacts): readonly CheckVerdict[] => [
+  ...listChangedCodeDefaults(facts),
   ...warnOfOptions(facts.cluster.defaultedOptions),
 ];
 

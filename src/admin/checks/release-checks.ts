@@ -37,7 +37,7 @@ const describeGroups = (groups: ReadonlyMap<string, readonly ReachableNode[]>): 
   [...groups].map(([value, nodes]) => `${value} on ${joinItemNames(nodes)}`).join('; ');
 
 function findDifferentPackages(nodes: readonly ReachableNode[]): readonly CheckVerdict[] {
-  const nodesByVersion = groupBy(nodes, ({ status }) => status.packageVersion ?? 'an older one');
+  const nodesByVersion = groupBy(nodes, ({ status }) => status.packageVersion ?? 'none reported');
   if (nodesByVersion.size <= 1) return [];
   return [
     warning(
@@ -57,9 +57,7 @@ function findDifferentDeclarations(nodes: readonly ReachableNode[]): readonly Ch
 
   const nodesByHash = groupBy(nodes, ({ status }) => status.declaration?.hash ?? 'none reported');
   if (nodesByHash.size > 1) {
-    const hasOutdatedNodes = declarations.length < nodes.length;
-    const fix = hasOutdatedNodes ? `upgrade the nodes that report none, ${releaseAdvice}` : releaseAdvice;
-    findings.push(createFinding(`the declarations differ: ${describeGroups(nodesByHash)}`, fix));
+    findings.push(createFinding(`the declarations differ: ${describeGroups(nodesByHash)}`, releaseAdvice));
   }
 
   const gatewayHashes = listOtherDeclarations(declarations);

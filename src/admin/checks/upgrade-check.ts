@@ -25,6 +25,7 @@ import {
   type Space,
   type SpaceField,
 } from '../../records/model/space.js';
+import { previousRelease } from '../../tarantool/protocol-version.js';
 import { toInlineYaml } from '../adopt/inline-yaml.js';
 import { listChangedDefaults, type WritingCode } from './changed-defaults.js';
 import { type ClusterFacts, listReachableNodes } from './cluster-facts.js';
@@ -36,8 +37,6 @@ import { listVisitorPermissions, mapRolesToPermissions } from './permission-chec
  * lines are valid in the previous version. What this version refuses to load is an error of another check.
  */
 
-const previousVersion = '0.10.0';
-
 export const upgradeChecks: Readonly<
   Record<string, DeploymentCheck<Configuration & ClusterFacts & WritingCode>>
 > = {
@@ -46,7 +45,7 @@ export const upgradeChecks: Readonly<
     run: (facts) => {
       if (!runsPreviousVersion(facts)) return [];
       const warnings = [...listNewDenials(facts), ...listChangedDefaults(facts)];
-      return warnings.length > 0 ? warnings : ok(`the files give the same access as in ${previousVersion}`);
+      return warnings.length > 0 ? warnings : ok(`the files give the same access as in ${previousRelease}`);
     },
   },
 };
@@ -54,7 +53,7 @@ export const upgradeChecks: Readonly<
 const runsPreviousVersion = (facts: ClusterFacts): boolean =>
   listReachableNodes(facts).some(({ status }) => {
     const gatewayVersions = status.declaration?.gatewayVersions?.map(({ version }) => version) ?? [];
-    return [status.packageVersion, ...gatewayVersions].includes(previousVersion);
+    return [status.packageVersion, ...gatewayVersions].includes(previousRelease);
   });
 
 export function listNewDenials(configuration: Configuration): readonly CheckVerdict[] {

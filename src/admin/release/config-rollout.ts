@@ -87,13 +87,11 @@ export class ConfigRollout {
 
   /** Reloads one node. A node that does not reply with a hash stays outdated. */
   async #reload(node: string): Promise<void> {
-    const reply = await this.#nodes.tryWithTimeout({ node, timeoutMs: reloadTimeoutMs }, 'release.reload', {
+    const loaded = await this.#nodes.tryWithTimeout({ node, timeoutMs: reloadTimeoutMs }, 'release.reload', {
       with_variant: true,
     });
-    if (reply == null) return;
+    if (loaded === undefined) return;
 
-    // A node before version 0.8.0 replies with only the hash.
-    const loaded = typeof reply === 'string' ? { hash: reply } : reply;
     if (!isSameDeclaration(loaded, this.#released)) {
       const actual = nameDeclaration(loaded, this.#released);
       const expected = nameDeclaration(this.#released, loaded);

@@ -5,14 +5,11 @@ import { runInSlices } from '../../base/slices.js';
 import { sortDistinct } from '../../base/sort-distinct.js';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import type { LocateMessage } from '../../config/message-locations.js';
-import { OperatorError } from '../../base/errors.js';
 import { parseDeclarationInSlices } from '../../records/declaration/declaration.js';
 import { hashDeclaration } from '../../records/declaration/hash.js';
 import { computeVariant } from '../../records/declaration/variant.js';
 import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import { listDependentSpaces } from '../../records/query/cascades.js';
-import { listAllNodes } from '../../shards/observed-shards.js';
-import { hasFeature } from '../../tarantool/node-features.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { PlannedStep, ShardPlan, StoredSpaceLayout } from '../steps/step-results.js';
 import type { PlanRequest } from '../steps/step-table.js';
@@ -22,8 +19,6 @@ import { findWidenings } from './access/widenings.js';
 import { describeDerivedChanges } from './derived-changes.js';
 import { restoreEmptyMaps } from './empty-maps.js';
 import { findMergedClaims } from './merged-claims.js';
-import type { ReleasedCode } from './newer-code.js';
-import { checkVersionsKnowKeys, type ObservedNode } from './required-versions.js';
 import { warnOfStoredValues } from './stored-values.js';
 import { warnOfTakenNames } from './taken-names.js';
 
@@ -61,10 +56,6 @@ export interface ReleasePlan {
 interface PlanOptions {
   /** True to test the stored rows against all constraints, and not only against new ones. */
   readonly testsAllConstraints?: boolean;
-  /** The project's custom code, to check that no node or gateway is too old for it. */
-  readonly code?: ReleasedCode;
-  /** True if this process starts the nodes, so that a node that is down has the version of this process. */
-  readonly startsNodes?: boolean;
   /** The file that the leaders probably have. If they do, only the changed spaces are sent, and other spaces can lack a layout. */
   readonly applied?: ClusterDefinition;
 }
@@ -72,13 +63,10 @@ interface PlanOptions {
 /** Asks the leader of each shard for its plan, and merges the plans. Changes nothing. Rejects with OperatorError. */
 export async function planRelease(
   nodes: NodeSteps,
-  { declaration, spaces, access, readOwnWrites, rebuildMinRows, memtxMemory }: ClusterDefinition,
-  { testsAllConstraints = false, code, startsNodes = false, applied }: PlanOptions = {},
+  { declaration, spaces, access, rebuildMinRows, memtxMemory }: ClusterDefinition,
+  { testsAllConstraints = false, applied }: PlanOptions = {},
 ): Promise<ReleasePlan> {
-  assertNodesSupportReleases(nodes);
-  const project = { ...code, declaration, spaces, readOwnWrites, rebuildMinRows };
-  const versionWarnings = checkVersionsKnowKeys(project, listObservedNodes(nodes));
-
+  nodes.assertUpgraded();
   const request = {
     spaces: declaration.given,
     access: declaration.givenAccess,
@@ -86,9 +74,8 @@ export async function planRelease(
     tests_all: testsAllConstraints,
     settings: { rebuild_min_rows: rebuildMinRows, memtx_memory: memtxMemory },
   };
-  const needsOptions = access !== null || testsAllConstraints;
   const { plans, running, currentSpaces } =
-    (await planChanges(nodes, request, applied)) ?? (await planWhole(nodes, request, { needsOptions }));
+    (await planChanges(nodes, request, applied)) ?? (await planWhole(nodes, request));
   const layouts = mergeLayouts(plans.flatMap((plan) => plan.layouts));
   const newlyRuledSpaces = listDeclaredSpaces(spaces).filter((space) => getsFirstRule(space, currentSpaces));
   const matches = matchSpaces(currentSpaces, spaces, layouts);
@@ -107,9 +94,8 @@ export async function planRelease(
     warnings: [
       ...sortDistinct([...plans.flatMap(({ warnings }) => warnings), ...valueWarnings]),
       ...warnOfExpiringDependents(steps, spaces),
-      ...(startsNodes ? [] : versionWarnings),
     ],
-    addedConstraints: plans.flatMap((plan) => plan.added_constraints ?? []),
+    addedConstraints: plans.flatMap((plan) => plan.added_constraints),
     layouts,
     currentSpaces: identifySpaces(running) === identifySpaces(declaration.given) ? spaces : currentSpaces,
     widenings: findWidenings(matches),
@@ -143,16 +129,13 @@ interface LeaderPlans {
   readonly currentSpaces: readonly Space[];
 }
 
-/** Sends only the spaces that differ from `applied`. Resolves to null if a leader has another file, or is too old for that. */
+/** Sends only the spaces that differ from `applied`. Resolves to null if a leader has another file. */
 async function planChanges(
   nodes: NodeSteps,
   request: PlanRequest,
   applied: ClusterDefinition | undefined,
 ): Promise<LeaderPlans | null> {
-  const isSupported = listAllNodes(nodes.shards).every(
-    ({ status }) => status === null || hasFeature(status, 'planOfChanges'),
-  );
-  if (applied?.declaration.variant === undefined || !isSupported) return null;
+  if (applied?.declaration.variant === undefined) return null;
 
   const running = asObject(applied.declaration.given);
   const entries = Object.entries(asObject(request.spaces));
@@ -170,20 +153,9 @@ async function planChanges(
   return plans.length === replies.length ? { plans, running, currentSpaces: applied.spaces } : null;
 }
 
-async function planWhole(
-  nodes: NodeSteps,
-  request: PlanRequest,
-  { needsOptions }: { needsOptions: boolean },
-): Promise<LeaderPlans> {
+async function planWhole(nodes: NodeSteps, request: PlanRequest): Promise<LeaderPlans> {
   const replies = await Promise.all(
-    nodes.shards.all.map((shard) => {
-      const knowsOptions = shard.replicaSet.view.nodes.every(
-        ({ status }) => status === null || hasFeature(status, 'detailedPlans'),
-      );
-      // A leader of version 0.5.0 has only this step.
-      if (!knowsOptions && !needsOptions) return nodes.runOnLeader(shard, 'release.plan', request.spaces);
-      return nodes.runOnLeader(shard, 'release.plan_with_options', request);
-    }),
+    nodes.shards.all.map((shard) => nodes.runOnLeader(shard, 'release.plan_with_options', request)),
   );
   const plans = replies.map(({ result }) => result);
   // Each leader returns the spaces of its whole config.yaml, so the first shard stands for all shards.
@@ -199,26 +171,6 @@ export const locatePlanMessages = (plan: ReleasePlan, locate: LocateMessage): Re
   warnings: plan.warnings.map(locate),
   takenNames: plan.takenNames.map(locate),
 });
-
-/** Drops the last known status of each unreachable node, which can have been upgraded since. */
-const listObservedNodes = (nodes: NodeSteps): readonly ObservedNode[] =>
-  listAllNodes(nodes.shards).map(({ name, status }) => ({
-    name,
-    status: nodes.isReachable(name) ? status : null,
-  }));
-
-/** Refuses nodes before version 0.5, whose status has no `declaration`. */
-function assertNodesSupportReleases(nodes: NodeSteps): void {
-  const oldNodes = listAllNodes(nodes.shards).filter(
-    ({ status }) => status !== null && status.declaration === undefined,
-  );
-  if (oldNodes.length === 0) return;
-
-  const names = oldNodes.map(({ name }) => name).join(', ');
-  throw new OperatorError(`${names} cannot take a release`, [
-    'first restart them with this version of the package: docs/upgrading.md',
-  ]);
-}
 
 /** True if the space has row-level rules, and is served without rules now, possibly under its former name. */
 function getsFirstRule(space: Space, currentSpaces: readonly Space[]): boolean {

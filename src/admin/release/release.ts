@@ -3,7 +3,6 @@ import { OperatorError } from '../../base/errors.js';
 import type { ReportProgress } from '../../base/terminal.js';
 import type { DeclarationId } from '../../records/declaration/variant.js';
 import { getUsedMemory, listAllNodes } from '../../shards/observed-shards.js';
-import { hasFeature } from '../../tarantool/node-features.js';
 import type { GatewayCode } from '../../tarantool/node-status.js';
 import type { NodeSteps } from '../node-steps.js';
 import { type CommandWait, describeTimeout, WaitTracker } from '../waits.js';
@@ -65,8 +64,6 @@ interface ReleaseRemainder extends OutdatedCallers {
   readonly unreloadedHosts: readonly string[];
   /** The gateways that have loaded other custom code than the released one. */
   readonly otherCode: readonly GatewayCode[];
-  /** False if a node is too old to refuse a gateway that has missed the release. */
-  readonly refusesOutdatedGateways: boolean;
 }
 
 /**
@@ -137,17 +134,13 @@ export class Release {
 
     const outdatedCallers = this.#rollout.listOutdatedCallers();
     const codeRemainder = this.#compareCode();
-    const refusesOutdatedGateways = listAllNodes(this.#options.nodes.shards).every(
-      ({ status }) => status === null || hasFeature(status, 'retiredDeclarations'),
-    );
-    const silentGateways = refusesOutdatedGateways ? await this.#retireOthers(leaders, outdatedCallers) : [];
+    const silentGateways = await this.#retireOthers(leaders, outdatedCallers);
 
     const remainingSteps = leaders.flatMap(({ remaining }) => remaining);
     return {
       waiting: removeDuplicates(remainingSteps.map(({ text }) => text)),
       problems: removeDuplicates(leaders.flatMap(({ problems }) => problems)),
       silentGateways,
-      refusesOutdatedGateways,
       ...outdatedCallers,
       ...codeRemainder,
     };

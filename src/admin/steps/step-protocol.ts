@@ -48,7 +48,6 @@ export class StepRefusedError extends OperatorError {
 
 /** A step with its argument, ready to be sent to any node. */
 export interface StepCall<Result> {
-  readonly step: NodeStepName;
   /** The Lua expression that runs the step. */
   readonly expression: string;
   /** Returns the result in the output of the expression. Throws like `decodeStepReply` and `parseStepResult`. */
@@ -60,7 +59,6 @@ export function prepareStepCall<Name extends NodeStepName>(
   ...args: NodeStepArguments<Name>
 ): StepCall<NodeStepResult<Name>> {
   return {
-    step,
     expression: encodeStepCall(step, args[0]),
     parseOutput: (node, output) => parseStepResult(step, decodeStepReply(node, output)),
   };
@@ -68,9 +66,7 @@ export function prepareStepCall<Name extends NodeStepName>(
 
 function encodeStepCall(step: NodeStepName, argument: unknown): string {
   const hex = Buffer.from(JSON.stringify(argument ?? null)).toString('hex');
-  const call = `require('records.operator.steps').run('${step}', '${hex}')`;
-  // On a node before version 0.9.0, a snapshot without this sleep can lose a row: replicaset/log_order.lua.
-  return step === 'backup.snapshot' ? `require('fiber').sleep(0) or ${call}` : call;
+  return `require('records.operator.steps').run('${step}', '${hex}')`;
 }
 
 /** The line that has the reply. A console prints it as an item of a YAML list. */
@@ -84,7 +80,7 @@ const replySchema = z.object({
   /** The message for the operator. Absent if the step has succeeded. */
   refusal: z.string().optional(),
   /** An unknown code, from a node of a later version, counts as `FAILED`. */
-  code: z.enum(stepRefusalCodes).optional().catch('FAILED'),
+  code: z.enum(stepRefusalCodes).catch('FAILED'),
 });
 
 /** Returns the result, not yet parsed. @throws StepRefusedError, or OperatorError if the output has no reply */
@@ -97,10 +93,5 @@ function decodeStepReply(node: string, output: string): unknown {
   const json = Buffer.from(hex, 'hex').toString();
   const { result, refusal, code } = parseAs(replySchema, JSON.parse(json), 'the reply to a step');
   if (refusal === undefined) return result;
-  throw new StepRefusedError(node, { code: code ?? inferLegacyCode(refusal), message: refusal });
-}
-
-/** Derives the code from the message, because nodes of version 0.5.0 send no code. Their transient refusals all have the same message. */
-function inferLegacyCode(refusal: string): StepRefusalCode {
-  return refusal.startsWith('Not the leader') ? 'NOT_LEADER' : 'FAILED';
+  throw new StepRefusedError(node, { code, message: refusal });
 }

@@ -23,7 +23,7 @@ const plannedStepSchema = z.object({
   estimate: z
     .object({ seconds: z.number(), temporary_bytes: z.number(), index_bytes: z.number().optional() })
     .optional(),
-  /** Only in the step that rebuilds a space: the size of the copy. That step has no `work`, which older commands would not know. */
+  /** Only in the step that rebuilds a space: the size of the copy. That step has no `work`. */
   copy_bytes: z.number().optional(),
 });
 export type PlannedStep = z.output<typeof plannedStepSchema>;
@@ -46,8 +46,8 @@ export const shardPlanSchema = z.object({
   obstacles: z.array(z.string()),
   warnings: z.array(z.string()),
   layouts: z.array(spaceLayoutSchema),
-  /** For each added unique key and reference, how the leader's problem begins if rows violate it. Absent before version 0.11. */
-  added_constraints: z.array(z.string()).optional(),
+  /** For each added unique key and reference, how the leader's problem begins if rows violate it. */
+  added_constraints: z.array(z.string()).default([]),
   /** The key `spaces` of the config.yaml that the leader has now, not yet parsed. Absent for `release.plan_changes`. */
   current: z.unknown().optional(),
   /** The key `access` of that file; absent if the file has none. */
@@ -86,7 +86,7 @@ export const releaseProgressSchema = z.object({
   /** The problems that keep a space from being served completely. */
   obstacles: z.array(z.string()),
   position: walPositionSchema,
-  /** The rows that long changes have processed since the start of the node. Nodes before version 0.8 do not count them. */
+  /** The rows that long changes have processed since the start of the node. */
   processed_rows: z.number().default(0),
   rebuild: rebuildProgressSchema.optional(),
   /** True until the leader has written the snapshot that follows a large rebuild. */

@@ -2,7 +2,6 @@ import { z } from 'zod';
 import type { Id } from '../../records/model/ids.js';
 import type { StepFinding } from '../../records/protocol/writes.js';
 import type { ArchiveGap } from '../../tarantool/archive-status.js';
-import type { NodeFeature } from '../../tarantool/node-features.js';
 import { parseAs } from '../../tarantool/node-status.js';
 import {
   archivedShardSchema,
@@ -87,9 +86,7 @@ export interface PlanRequest {
 
 /** All steps, each with the type of its argument and the parser of its result. */
 export const stepTable = {
-  /** Takes the key `spaces` of a config.yaml, which the node validates. */
-  'release.plan': { arguments: takes<unknown>(), result: shardPlanSchema },
-  /** Like `release.plan`, with further keys of the file, or with a test of all constraints. */
+  /** Takes the keys of a config.yaml, which the node validates. */
   'release.plan_with_options': { arguments: takes<PlanRequest>(), result: shardPlanSchema },
   /**
    * Like `release.plan_with_options`, but `spaces` lacks the spaces that are the same as in the running declaration. Their layouts are
@@ -101,10 +98,10 @@ export const stepTable = {
   },
   /** Returns a page of the stored values of one field. */
   'release.read_values': { arguments: takes<ValuePageRequest>(), result: valuePageSchema },
-  /** Returns the hash of the declaration that the node has read, or null if it has none. Older nodes ignore the argument. */
+  /** Identifies the declaration that the node has read. Only a release gives the argument, which lets a failed rebuild start again. */
   'release.reload': {
     arguments: z.custom<[] | [options: { with_variant: true }]>(),
-    result: z.union([z.string(), z.object({ hash: z.string(), variant: z.string() })]).nullable(),
+    result: z.object({ hash: z.string(), variant: z.string() }),
   },
   'release.progress': { arguments: takesNothing, result: releaseProgressSchema },
   /** Returns `space.field` for each erased field, and the name of each dropped space. */
@@ -139,9 +136,9 @@ export const stepTable = {
   'backup.wait_for_moves': { arguments: takes<BackupRequest>(), result: success.nullable() },
   'backup.snapshot': { arguments: takes<BackupRequest>(), result: leaderSnapshotSchema.nullable() },
   'backup.release_buckets': { arguments: takes<BackupRequest>(), result: success.nullable() },
-  /** Returns a chunk of a file in Base64url, which is empty at the end of the file. Older nodes ignore `accepts_plain`. */
+  /** Returns a chunk of a file in Base64url, which is empty at the end of the file. */
   'backup.read': {
-    arguments: takes<BackupRequest & { name: string; offset: number; accepts_plain?: true }>(),
+    arguments: takes<BackupRequest & { name: string; offset: number }>(),
     result: z.string().nullable(),
   },
 
@@ -156,15 +153,15 @@ export const stepTable = {
 
   /** Returns the buckets of the shard, as ranges such as `1-1500,1502`. */
   'erasure.buckets': { arguments: takesNothing, result: z.string() },
-  /** Returns the numbers of erased changes, of erased results that were stored for idempotency keys, and of tasks that had the rows. */
   /** Returns the parts of the id of each row of `referrer.space` that has a copy which refers to one of the rows. */
   'erasure.find_referrers': {
     arguments: takes<ErasureRequest & { referrer: { space: string; field: string } }>(),
     result: z.array(z.array(z.string())),
   },
+  /** Returns the numbers of erased changes, of erased results that were stored for idempotency keys, and of tasks that had the rows. */
   'erasure.erase': {
     arguments: takes<ErasureRequest>(),
-    result: z.object({ changes: z.number(), results: z.number(), tasks: z.number().default(0) }),
+    result: z.object({ changes: z.number(), results: z.number(), tasks: z.number() }),
   },
 
   /** Returns an entry for each row of the request: null if the row is restored. */
@@ -179,20 +176,6 @@ export const stepTable = {
 
 export type NodeStepName = keyof typeof stepTable;
 
-/** The feature that a node needs for each step that is newer than version 0.5.0. */
-export const featuresByStep: Readonly<Partial<Record<NodeStepName, NodeFeature>>> = {
-  'release.plan_with_options': 'detailedPlans',
-  'release.plan_changes': 'planOfChanges',
-  'release.read_values': 'detailedPlans',
-  'release.erasures': 'detailedPlans',
-  'release.retire_others': 'retiredDeclarations',
-  'archive.identify': 'archive',
-  'archive.mark': 'archive',
-  'archive.retire': 'archive',
-  'undo.check': 'undo',
-  'undo.apply': 'undo',
-  'erasure.find_referrers': 'cascadedErasure',
-};
 /** The argument of a step as a list for a rest parameter: empty if the step takes nothing. */
 export type NodeStepArguments<Name extends NodeStepName> = z.output<(typeof stepTable)[Name]['arguments']>;
 export type NodeStepResult<Name extends NodeStepName> = z.output<(typeof stepTable)[Name]['result']>;

@@ -3,7 +3,6 @@ import { Archiver } from '../../admin/backup/archive/archiver.js';
 import { openArchive } from '../../admin/backup/archive/create-archive.js';
 import { ShardTracker } from '../../admin/backup/archive/shard-tracker.js';
 import { explainFileError } from '../../admin/backup/scratch-copy.js';
-import { assertNodeHasFeature } from '../../admin/node-steps.js';
 import { formatAddress } from '../../base/address.js';
 import { DisposeStack } from '../../base/dispose-stack.js';
 import { ConfigError, OperatorError } from '../../base/errors.js';
@@ -106,8 +105,8 @@ function assertSupported({ nodes }: OperatorSession, tarantool: LocalBackup['tar
       throw new OperatorError(`An archive needs Tarantool 3, but ${name} runs ${status.version}`, [
         'use employee-gateway backup, or see docs/upgrading.md',
       ]);
-    assertNodeHasFeature({ name, status }, 'archive');
   }
+  nodes.assertUpgraded();
 
   if (tarantool.engine !== 'tarantool3')
     throw new OperatorError(`An archive needs Tarantool 3, but ${tarantool.path} is ${tarantool.version}`, [

@@ -1,4 +1,3 @@
-import { OperatorError } from '../../base/errors.js';
 import { formatQuantity } from '../../base/quantities.js';
 import type { FileJob } from '../../import-export/file-job.js';
 import { isNameOfSpace } from '../../records/model/former-names.js';
@@ -6,7 +5,6 @@ import type { Space } from '../../records/model/space.js';
 import type { Follower } from '../../records/protocol/task-admin-calls.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
 import type { Shards } from '../../shards/shards.js';
-import { nodeFeatures } from '../../tarantool/node-features.js';
 import { listFollowers } from '../../tasks/admin/followers.js';
 
 /* Tells the operator which change tasks the writes of `undo` or `import` cause. */
@@ -17,7 +15,7 @@ export interface PlannedChanges {
   readonly count: number;
 }
 
-/** Resolves to a line for each kind that gets tasks. Rejects with OperatorError if a leader would ignore `--skip-tasks`. */
+/** Resolves to a line for each kind that gets tasks. */
 export async function describeCausedTasks(
   changes: readonly PlannedChanges[],
   { shards, job }: { readonly shards: Shards; readonly job: FileJob },
@@ -26,16 +24,6 @@ export async function describeCausedTasks(
 
   const skipsTasks = job.parameters.has('skip-tasks');
   const followers = await listFollowers(shards, { hash: job.space.declarationHash ?? null });
-  if (followers === null) {
-    if (skipsTasks)
-      throw new OperatorError(`--skip-tasks needs nodes of version ${nodeFeatures.taskCommands}`, [
-        'upgrade the nodes first',
-      ]);
-    return [
-      `These changes can cause change tasks. A leader before version ${nodeFeatures.taskCommands} cannot name them`,
-    ];
-  }
-
   return followers.flatMap((follower) => {
     const count = countTasks(follower, changes);
     if (count === 0) return [];

@@ -9,9 +9,7 @@ import { parseTaskArguments } from '../../extensions/tasks/task-arguments.js';
 import type { TaskKind } from '../../extensions/tasks/task-kind.js';
 import { isNameOfSpace } from '../../records/model/former-names.js';
 import { encodeQueueLimits, type QueueReply } from '../../records/protocol/task-calls.js';
-import { NodeOutdatedError } from '../../replicaset/errors.js';
 import { homeBucket } from '../../shards/bucket-router.js';
-import { nodeFeatures } from '../../tarantool/node-features.js';
 import { describeCallFailure } from '../../tasks/admin/call-failures.js';
 import { describeProgress, type TaskSummary } from '../../tasks/admin/model.js';
 import { pauseMessage } from '../../tasks/pause.js';
@@ -117,14 +115,7 @@ async function startTask(
     is_schedule: kind.times !== undefined,
     ...encodeQueueLimits(kind),
   };
-  const reply = await queue.callBucket({ bucket: homeBucket }, 'start', request).catch((cause: unknown) => {
-    if (!(cause instanceof NodeOutdatedError)) throw cause;
-    throw new OperatorError(
-      `run needs nodes of version ${nodeFeatures.taskCommands}`,
-      [`upgrade ${cause.node}`],
-      { cause },
-    );
-  });
+  const reply = await queue.callBucket({ bucket: homeBucket }, 'start', request);
   if (reply.is_full)
     throw new OperatorError(`The queue of ${kind.name} is full`, ['wait for its tasks, or cancel them']);
 }

@@ -4,8 +4,6 @@ import { OperatorError } from '../../base/errors.js';
 import { formatQuantity } from '../../base/quantities.js';
 import type { Terminal } from '../../base/terminal.js';
 import type { TaskAction } from '../../records/protocol/task-admin-calls.js';
-import { NodeOutdatedError } from '../../replicaset/errors.js';
-import { nodeFeatures } from '../../tarantool/node-features.js';
 import { BulkChange, changeTask, noInputAdvice, setPause } from '../../tasks/admin/actions.js';
 import { describeCallFailure } from '../../tasks/admin/call-failures.js';
 import { skipBacklog } from '../../tasks/admin/followers.js';
@@ -108,14 +106,7 @@ async function changePause(action: 'pause' | 'resume', { queue, terminal, summar
 }
 
 async function skip(kind: string, { queue, terminal }: TasksSession): Promise<void> {
-  const count = await skipBacklog(queue, kind).catch((cause: unknown) => {
-    if (!(cause instanceof NodeOutdatedError)) throw cause;
-    throw new OperatorError(
-      `skip needs nodes of version ${nodeFeatures.taskCommands}`,
-      [`upgrade ${cause.node}`],
-      { cause },
-    );
-  });
+  const count = await skipBacklog(queue, kind);
   if (count === null)
     throw new OperatorError(`No change task has had the name ${quoteUnlessPlain(kind)}`, [
       'employee-gateway plan names the tasks that return with a backlog',

@@ -21,8 +21,8 @@ import { findFieldPositions } from './space-outline.js';
  */
 
 const entryKeys = {
-  fields: { since: '0.10.0', type: 'any', description: 'The fields whose values must be unique.' },
-  where: { since: '0.10.0', type: 'any', description: 'The condition of the rows that are compared.' },
+  fields: { type: 'any', description: 'The fields whose values must be unique.' },
+  where: { type: 'any', description: 'The condition of the rows that are compared.' },
 } satisfies KeyDefinitions;
 
 interface KeyContext {

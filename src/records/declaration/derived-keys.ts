@@ -22,68 +22,57 @@ const terms = {
 /** The YAML keys of a derived field. */
 export const derivedKeys = {
   add: {
-    since: '0.7.0',
     type: 'list',
     shape: terms,
     description: 'The sum of numbers of the row, such as `[salary, bonus]`.',
   },
   average: {
-    since: '0.8.0',
     type: 'string',
     description: 'The average over a list, such as `deals.amount`.',
   },
   collation: {
-    since: '0.7.0',
     type: 'string',
     shape: oneOf(['unicode_ci']),
     description: 'For a string in a JSON field: [ignores case and accents](collation.md).',
   },
-  count: { since: '0.7.0', type: 'string', description: 'The number of rows in a list, such as `reports`.' },
+  count: { type: 'string', description: 'The number of rows in a list, such as `reports`.' },
   description: {
-    since: '0.7.0',
     type: 'string',
     description: 'The documentation of the field in the GraphQL schema.',
   },
   divide: {
-    since: '0.8.0',
     type: 'list',
     shape: terms,
     description: 'The first of two numbers, divided by the second.',
   },
   filter: {
-    since: '0.7.0',
     type: 'any',
     shape: shapes.map,
     description: 'The rows of the list that count, such as `{ status: { eq: OPEN } }`.',
   },
   from: {
-    since: '0.7.0',
     type: 'string',
     description:
       'A field behind up to three references or `inverse_row`s, such as `department.title`, or a key in a JSON field.',
   },
   max: {
-    since: '0.7.0',
     type: 'string',
     description: 'The largest value in a list, such as `reviews.held_on`.',
   },
-  min: { since: '0.7.0', type: 'string', description: 'The smallest value in a list.' },
+  min: { type: 'string', description: 'The smallest value in a list.' },
   multiply: {
-    since: '0.7.0',
     type: 'list',
     shape: terms,
     description: 'The product, such as `[salary, 12]`.',
   },
   scale: {
-    since: '0.8.0',
     type: 'number',
     description:
       'The decimal places of a `decimal` result, which is rounded half away from zero. `average` and `divide` need it, unless they have a `double`.',
   },
-  subtract: { since: '0.7.0', type: 'list', shape: terms, description: 'The first number minus the others.' },
-  sum: { since: '0.7.0', type: 'string', description: 'The sum over a list, such as `expenses.amount`.' },
+  subtract: { type: 'list', shape: terms, description: 'The first number minus the others.' },
+  sum: { type: 'string', description: 'The sum over a list, such as `expenses.amount`.' },
   type: {
-    since: '0.7.0',
     type: 'string',
     shape: oneOf(jsonPartTypes),
     description:

@@ -20,20 +20,7 @@ export interface ValueShape {
   readonly schema: JsonSchema;
 }
 
-/** The first version that knows something. 0.5.0, the first that takes releases, also stands for all earlier ones. */
-type Version = '0.5.0' | '0.6.0' | '0.7.0' | '0.8.0' | '0.9.0' | '0.10.0';
-
-/** Values of a key that are newer than the key. */
-export interface NewerForm {
-  readonly since: Version;
-  /** Returns the path of each use within the value, such as `.claim`. `entry` is the map that has the key. */
-  readonly find: (value: unknown, entry: Readonly<Record<string, unknown>>) => readonly string[];
-}
-
 export interface KeyDefinition {
-  /** A release is refused while a node or a gateway is older than this version. */
-  readonly since: Version;
-  readonly newerForm?: NewerForm;
   /** `any` if the key has a check of its own, with a more helpful message. */
   readonly type: keyof ValueTypes;
   /** Narrows `type`. A shape must allow every value that the parser accepts. */

@@ -1,5 +1,6 @@
 import { readPackageVersion } from '../../base/package-root.js';
 import type { GatewayCode } from '../../tarantool/node-status.js';
+import { protocolVersion } from '../../tarantool/protocol-version.js';
 import { snakeCase } from '../model/names.js';
 import { listDeclaredSpaces, type Space, type SpaceField } from '../model/space.js';
 
@@ -44,6 +45,7 @@ export function buildPollArguments(
     hash,
     variant,
     version: readPackageVersion(),
+    protocol: protocolVersion,
     ...(isCommand && { is_command: true }),
     ...served,
   };

@@ -1,22 +1,15 @@
-import { cpSync, readdirSync } from 'node:fs';
-import { basename, join, relative } from 'node:path';
+import { readdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { prepareStepCall, stepRefusalCodes } from '../../../src/admin/steps/step-protocol.js';
-import {
-  featuresByStep,
-  stepTable,
-  type NodeStepArguments,
-  type NodeStepName,
-} from '../../../src/admin/steps/step-table.js';
-import { packageRoot } from '../../../src/base/package-root.js';
+import { stepTable, type NodeStepArguments, type NodeStepName } from '../../../src/admin/steps/step-table.js';
 import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
+import { describeTooOld } from '../../../src/tarantool/protocol-version.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
-import { needs } from '../../support/needs.js';
-import { extractOlderApplication } from '../../support/older-versions.js';
 
-/* Compares the table of steps with the Lua of a real node: of this version, and of version 0.5.0 if the Git history has it. */
+/* Compares the table of steps with the Lua of a real node. */
 
 const node = 'instance001';
 const stepNames = Object.keys(stepTable).toSorted();
@@ -37,11 +30,7 @@ const helperModules = [
 ];
 const declareBooks = (fields: string) => ({ books: { fields: fieldsOf(fields) } });
 
-describe('a node of the current version', () => testSteps('current'));
-describe('a node of version 0.5.0', needs('the Git history'), () => testSteps('0.5.0'));
-
-function testSteps(version: 'current' | '0.5.0'): void {
-  const isCurrent = version === 'current';
+describe('a node', () => {
   const calledSteps = new Set<string>();
   let cluster: TestCluster;
   const lua = (chunk: string, ...args: readonly unknown[]) => cluster.evaluate(node, chunk, ...args);
@@ -67,49 +56,48 @@ function testSteps(version: 'current' | '0.5.0'): void {
       names: [node],
       adjust: withSettings({ spaces: declareBooks('id:unsigned') }),
     });
-    if (!isCurrent) {
-      cluster.setApplication(extractOlderApplication('0.5.0', cluster.directory));
-    }
     await cluster.restart(node);
     await waitForSchema(cluster);
   });
   afterAll(() => cluster.stop());
 
-  if (isCurrent)
-    test('has exactly the steps and the codes that the commands know', async () => {
-      const files = readdirSync(join(bundledApplicationDir, 'records/operator'));
-      const modules = files
-        .map((file) => basename(file, '.lua'))
-        .filter((name) => !helperModules.includes(name));
-      for (const module of modules)
-        expect(
-          await lua(`return package.loaded['records.operator.${module}'] ~= nil`),
-          `${module} is loaded at the start`,
-        ).toBe(true);
+  test('has exactly the steps and the codes that the commands know', async () => {
+    const files = readdirSync(join(bundledApplicationDir, 'records/operator'));
+    const modules = files
+      .map((file) => basename(file, '.lua'))
+      .filter((name) => !helperModules.includes(name));
+    for (const module of modules)
+      expect(
+        await lua(`return package.loaded['records.operator.${module}'] ~= nil`),
+        `${module} is loaded at the start`,
+      ).toBe(true);
 
-      const listSteps = `local names = {}
+    const listSteps = `local names = {}
       for _, module in ipairs({...}) do
         for name in pairs(require('records.operator.' .. module)) do table.insert(names, module .. '.' .. name) end
       end
       table.sort(names)
       return names`;
-      expect(await lua(listSteps, ...modules)).toEqual(stepNames);
+    expect(await lua(listSteps, ...modules)).toEqual(stepNames);
 
-      const codes = Object.fromEntries(stepRefusalCodes.map((code) => [code, code]));
-      expect(await lua(`return require('records.operator.steps').CODES`)).toEqual(codes);
-    });
+    const codes = Object.fromEntries(stepRefusalCodes.map((code) => [code, code]));
+    expect(await lua(`return require('records.operator.steps').CODES`)).toEqual(codes);
+  });
 
   test('takes the argument of each step, and returns a result that the table parses', async () => {
     const { hash } = cluster.definition.declaration;
-    const plan = await run('release.plan', declareBooks('id:unsigned title:string?'));
+    const plan = await run('release.plan_with_options', {
+      spaces: declareBooks('id:unsigned title:string?'),
+      access: null,
+    });
     expect(plan.steps).toMatchObject([{ subject: 'books.title', text: 'add the field' }]);
-    expect(await run('release.reload')).toBe(hash);
+    expect(await run('release.reload')).toMatchObject({ hash });
     await run('release.wait_for_position', await run('release.wait_for_schema'));
     expect(await run('release.progress')).toMatchObject({ hash, obstacles: [] });
     await run('release.announce', { id: 'first', hash });
-    if (isCurrent) await run('release.erasures');
+    await run('release.erasures');
     const firstPage = { space: 'books', position: 2, type: 'string', after: undefined };
-    if (isCurrent) expect(await run('release.read_values', firstPage)).toEqual({ ids: [], values: [] });
+    expect(await run('release.read_values', firstPage)).toEqual({ ids: [], values: [] });
 
     expect(await run('members.list')).toMatchObject([{ name: node }]);
     await run('members.expel', '00000000-0000-4000-a000-000000000001');
@@ -122,10 +110,6 @@ function testSteps(version: 'current' | '0.5.0'): void {
     expect(await run('backup.release_buckets', backup)).toBe(true);
     const chunk = await run('backup.read', { ...backup, name: snapshot?.files[0] ?? '', offset: 0 });
     expect(Buffer.from(chunk ?? '', 'base64url').toString()).toMatch(/^SNAP/);
-    const plainRead = { ...backup, name: snapshot?.files[0] ?? '', offset: 0, accepts_plain: true } as const;
-    expect(await run('backup.read', plainRead)).toBe(chunk);
-    const output = await lua(`return ${prepareStepCall('backup.read', plainRead).expression}`);
-    expect(output).toMatch(isCurrent ? /^plain_/ : /^reply_/);
     await run('backup.finish', backup);
     expect(await run('backup.snapshot', backup)).toBeNull();
 
@@ -136,7 +120,7 @@ function testSteps(version: 'current' | '0.5.0'): void {
       tasks: 0,
     });
     const search = { hash, space: 'books', ids: [1], referrer: { space: 'books', field: 'id' } };
-    if (isCurrent) expect(await run('erasure.find_referrers', search)).toEqual([]);
+    expect(await run('erasure.find_referrers', search)).toEqual([]);
     const movedRow = {
       space: 'books',
       first: null,
@@ -146,50 +130,46 @@ function testSteps(version: 'current' | '0.5.0'): void {
       finding: undefined,
     };
 
-    if (isCurrent) {
-      const undo = { hash, rows: [movedRow] };
-      expect(await run('undo.apply', undo)).toMatchObject([{ code: 'MOVED', field: [] }]);
-      expect(await run('undo.check', undo)).toMatchObject([{ rejection: { code: 'MOVED' } }]);
+    const undo = { hash, rows: [movedRow] };
+    expect(await run('undo.apply', undo)).toMatchObject([{ code: 'MOVED', field: [] }]);
+    expect(await run('undo.check', undo)).toMatchObject([{ rejection: { code: 'MOVED' } }]);
 
-      const file = { spaces: declareBooks('id:unsigned'), access: { users: ['*:read'] } };
-      expect((await run('release.plan_with_options', file)).obstacles).toEqual([]);
+    const file = { spaces: declareBooks('id:unsigned'), access: { users: ['*:read'] } };
+    expect((await run('release.plan_with_options', file)).obstacles).toEqual([]);
 
-      const variant = String(await lua(`return require('records.releases.own_file').variant`));
-      expect(await run('release.retire_others', { variant, in_use: [] })).toMatchObject({
-        silent_gateways: [],
-      });
-      const changes = { spaces: { shelves: file.spaces.books }, access: null, unchanged_names: ['books'] };
-      const planOfChanges = await run('release.plan_changes', { ...changes, running_variant: variant });
-      expect(planOfChanges).toMatchObject({
-        steps: [{ subject: 'shelves', text: 'create the space' }],
-        warnings: [],
-        layouts: [{ name: 'shelves' }],
-      });
-      expect(planOfChanges?.current).toBeUndefined();
-      expect(await run('release.plan_changes', { ...changes, running_variant: 'another' })).toBeNull();
+    const variant = String(await lua(`return require('records.releases.own_file').variant`));
+    expect(await run('release.retire_others', { variant, in_use: [] })).toMatchObject({
+      silent_gateways: [],
+    });
+    const changes = { spaces: { shelves: file.spaces.books }, access: null, unchanged_names: ['books'] };
+    const planOfChanges = await run('release.plan_changes', { ...changes, running_variant: variant });
+    expect(planOfChanges).toMatchObject({
+      steps: [{ subject: 'shelves', text: 'create the space' }],
+      warnings: [],
+      layouts: [{ name: 'shelves' }],
+    });
+    expect(planOfChanges?.current).toBeUndefined();
+    expect(await run('release.plan_changes', { ...changes, running_variant: 'another' })).toBeNull();
 
-      const { dataId } = await run('archive.identify');
-      expect(await run('archive.mark', { dataId, archivedUntil: undefined })).toMatchObject({
-        nodeId: 1,
-      });
-      expect(await run('archive.mark', { dataId: 'another', archivedUntil: undefined })).toBeNull();
-      await run('archive.retire');
-    }
+    const { dataId } = await run('archive.identify');
+    expect(await run('archive.mark', { dataId, archivedUntil: undefined })).toMatchObject({
+      nodeId: 1,
+    });
+    expect(await run('archive.mark', { dataId: 'another', archivedUntil: undefined })).toBeNull();
+    await run('archive.retire');
 
     const uncalledSteps = stepNames.filter((name) => !calledSteps.has(name));
-    const newerSteps = Object.keys(featuresByStep).toSorted();
-    expect(uncalledSteps.toSorted()).toEqual(isCurrent ? [] : newerSteps);
+    expect(uncalledSteps).toEqual([]);
   });
 
-  if (isCurrent)
-    test('counts the rows that a long change has processed', async () => {
-      const before = await run('release.progress');
-      await lua(`box.space.books:replace({1})
+  test('counts the rows that a long change has processed', async () => {
+    const before = await run('release.progress');
+    await lua(`box.space.books:replace({1})
         require('records.storage.backfill').rewrite({name = 'books'}, 1, function() end)
         box.space.books:delete(1)`);
-      const after = await run('release.progress');
-      expect(after.processed_rows).toBe(before.processed_rows + 1);
-    });
+    const after = await run('release.progress');
+    expect(after.processed_rows).toBe(before.processed_rows + 1);
+  });
 
   test('refuses a second backup with FAILED', async () => {
     await run('backup.begin', { id: 'first' });
@@ -197,21 +177,24 @@ function testSteps(version: 'current' | '0.5.0'): void {
     await run('backup.finish', { id: 'first' });
   });
 
-  /** The commands of version 0.5.0 repeat a step only after this message. */
-  const legacyProblems = [expect.stringMatching(/^Not the leader/)];
+  test('refuses a step that only commands before 0.10.0 call', async () => {
+    const output = await lua(`return require('records.operator.steps').run('release.plan', ('{}'):hex())`);
+    expect(() => prepareStepCall('release.progress').parseOutput(node, String(output))).toThrow(
+      describeTooOld('This command'),
+    );
+  });
 
-  test('refuses with NOT_LEADER while it cannot write, in words that commands of 0.5.0 know', async () => {
+  test('refuses with NOT_LEADER while it cannot write', async () => {
     await replaceFunction('replicaset.leadership', 'may_write', 'function() return false end');
     await expect(run('release.progress')).rejects.toMatchObject({
       code: 'NOT_LEADER',
-      problems: legacyProblems,
     });
   });
 
-  test('lets commands of both versions repeat a write after a conflict', async () => {
+  test('lets a command repeat a write after a conflict', async () => {
     await replaceFunction(
       'records.changes.history',
-      isCurrent ? 'encode_id' : 'key_of_id',
+      'encode_id',
       'function() box.error(box.error.TRANSACTION_CONFLICT) end',
     );
     const erasure = run('erasure.erase', {
@@ -220,41 +203,16 @@ function testSteps(version: 'current' | '0.5.0'): void {
       ids: [1],
     });
     await expect(erasure).rejects.toMatchObject({
-      code: isCurrent ? 'INTERRUPTED' : 'NOT_LEADER',
-      problems: legacyProblems,
+      code: 'INTERRUPTED',
     });
   });
 
-  if (isCurrent)
-    test('refuses a reload during another reload with RELOADING', async () => {
-      await replaceFunction(
-        'config',
-        'info',
-        `function() return {status = 'reload_in_progress', alerts = {}} end`,
-      );
-      await expect(run('release.reload')).rejects.toMatchObject({ code: 'RELOADING' });
-    });
-
-  if (!isCurrent)
-    test('whose files were upgraded can be backed up, and otherwise asks for a restart', async () => {
-      await cluster.kill(node);
-      await cluster.restart(node);
-      await cluster.waitForLeader();
-      const application = join(cluster.directory, relative(packageRoot, bundledApplicationDir));
-      for (const folder of ['records', 'replicaset'])
-        cpSync(join(bundledApplicationDir, folder), join(application, folder), { recursive: true });
-
-      await expect(run('release.plan', declareBooks('id:unsigned'))).rejects.toMatchObject({
-        problems: [expect.stringContaining('restart the node')],
-      });
-
-      const backup = { id: 'before the restart' };
-      await run('backup.begin', backup);
-      await run('backup.wait_for_moves', backup);
-      const snapshot = await run('backup.snapshot', backup);
-      await run('backup.release_buckets', backup);
-      const chunk = await run('backup.read', { ...backup, name: snapshot?.files[0] ?? '', offset: 0 });
-      await run('backup.finish', backup);
-      expect(Buffer.from(chunk ?? '', 'base64url').toString()).toMatch(/^SNAP/);
-    });
-}
+  test('refuses a reload during another reload with RELOADING', async () => {
+    await replaceFunction(
+      'config',
+      'info',
+      `function() return {status = 'reload_in_progress', alerts = {}} end`,
+    );
+    await expect(run('release.reload')).rejects.toMatchObject({ code: 'RELOADING' });
+  });
+});

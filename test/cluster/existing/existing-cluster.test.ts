@@ -102,7 +102,7 @@ test('nothing that exists is changed, nor planned for a release; what is missing
   const saved = JSON.stringify({ users: { fields: fieldsOf('id:unsigned title:string') } });
   expect(
     await run(
-      `return require('records.operator.steps').run('release.plan', (...):hex()):sub(7):fromhex()`,
+      `return require('records.operator.steps').run('release.plan_with_options', ('{"spaces":%s}'):format(...):hex()):sub(7):fromhex()`,
       saved,
     ),
   ).toContain('"steps":[]');

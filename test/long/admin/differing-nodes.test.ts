@@ -10,7 +10,6 @@ import { TestCluster, useCluster, withSettings } from '../../support/cluster.js'
 import { existing, fieldsOf } from '../../support/existing-spaces.js';
 import { insertRows } from '../../support/insert-rows.js';
 import { needs } from '../../support/needs.js';
-import { extractOlderApplication } from '../../support/older-versions.js';
 import { operate } from '../../support/processes/commands.js';
 import { stopReplication, waitForLinks } from '../../support/replication.js';
 import { useShardedCluster } from '../../support/sharded-cluster.js';
@@ -268,18 +267,6 @@ describe('Three nodes', () => {
       expect.stringMatching(`^error: .* pages: other values on ${node} than on [^:]+: ${ids}$`),
     );
   });
-});
-
-test('nodes of version 0.8.0 get a warning', needs('the Git history'), async () => {
-  const cluster = await TestCluster.prepare({ names: ['a1', 'a2'] });
-  onTestFinished(() => cluster.stop());
-  cluster.setApplication(extractOlderApplication('0.8.0', cluster.directory));
-  await cluster.restart(...cluster.names);
-  await cluster.waitForLeader();
-  await waitForLinks(cluster);
-  expect((await check(cluster, ['--rows'])).findings).toEqual([
-    'warning: not compared: a1, a2 (older than version 0.9.0)',
-  ]);
 });
 
 test('--rows is refused with --settings', async () => {

@@ -5,16 +5,13 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { readConfiguration } from '../../../src/config/configuration.js';
 import { createGateway, type Gateway } from '../../../src/gateway.js';
-import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { getFirstShard } from '../../../src/shards/shards.js';
 import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run as runCommand } from '../../support/adopted.js';
 import { callerOf } from '../../support/callers.js';
 import { onLeader, withTextSpaces } from '../../support/changes.js';
-import { useCluster, withSettings } from '../../support/cluster.js';
-import { needs } from '../../support/needs.js';
-import { extractOlderApplication } from '../../support/older-versions.js';
+import { useCluster } from '../../support/cluster.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { openLive, patience } from './live-queries.js';
 
@@ -139,30 +136,6 @@ test('a gateway exits on SIGTERM with open queries, also with some that wait for
   expect([open, ...waiting].map(({ failure }) => failure)).toEqual([null, null, null]);
   expect(other.output).not.toMatch(/"level":(50|60|"error")|ERROR/);
 });
-
-test(
-  'a leader of version 0.4.0 refuses a new query, and pauses an open one',
-  needs('the Git history'),
-  async () => {
-    const restartWith = async (application: string) => {
-      await cluster().kill(node);
-      cluster().setApplication(application);
-      await cluster().restart(node);
-    };
-    await cluster().reconfigure((config) => {
-      withTextSpaces(['notes'])(config);
-      withSettings({ isolation: undefined })(config);
-    });
-    const open = liveNote(10);
-    await open.expectLast({ note: null });
-    await restartWith(extractOlderApplication('0.4.0 before live queries', cluster().directory));
-    await write(10, 'of 0.4.0');
-    for (const selection of ['note(id: 11) { id }', 'employees { nodes { id } }', 'employees { totalCount }'])
-      await openLive(served, selection).expectLast('NODE_OUTDATED');
-    await restartWith(bundledApplicationDir);
-    await open.expectLast({ note: { text: 'of 0.4.0' } });
-  },
-);
 
 async function release(space: object): Promise<void> {
   await cluster().reconfigure((config) => {

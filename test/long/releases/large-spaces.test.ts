@@ -175,13 +175,4 @@ describe('a large space that is not rebuilt', needs('Tarantool 3'), () => {
     );
     await replace(`{2, 'Book'}`);
   });
-
-  test('a field gets its real type at once while a node would not know the constraint', async () => {
-    const forget = `box.broadcast(require('records.catalog.formats').KNOWS_CHECKED_TYPES, nil)
-      require('records.catalog.formats').announce = function() end`;
-    await cluster().evaluate(await findFollower(), forget);
-    const output = await release(books(`${later} city:string?`, { note }));
-    expect(output).toContain('because a node is unreachable, or older than version 0.6');
-    expect(await lua(listTypes)).toEqual(['number', 'string', 'string', 'string']);
-  });
 });

@@ -3,9 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
-import { TestCluster, useCluster, withSettings } from '../../support/cluster.js';
-import { needs } from '../../support/needs.js';
-import { extractOlderApplication } from '../../support/older-versions.js';
+import { useCluster, withSettings } from '../../support/cluster.js';
 
 /* A chain of inherited rules in the features that test/cluster/cases/inherited-rules.yaml cannot reach. */
 
@@ -208,29 +206,4 @@ test('the count of a large organization does not repeat its planning for every f
     data: { attachments: { totalCount: 50_000 } },
   });
   expect(await cluster().evaluate('a1', 'return steps')).toBeLessThan(500_000);
-});
-
-test('a node of version 0.5.0 evaluates all four relations', needs('the Git history'), async () => {
-  const older = await TestCluster.prepare({ names: ['a1'], adjust: withSettings({ spaces }) });
-  onTestFinished(() => older.stop());
-  older.setApplication(extractOlderApplication('0.5.0', older.directory));
-  await older.restart('a1');
-  const olderGateway = await startWithTokens(older);
-  onTestFinished(() => olderGateway.stop());
-  const [member, outsider] = await Promise.all([
-    olderGateway.as({ sub: 'u1' }),
-    olderGateway.as({ sub: 'u2' }),
-  ]);
-  await waitUntilServed(member);
-
-  await write(member, addChain(1, 1));
-  const query = '{ attachments { totalCount nodes { id } } attachment(id: 1) { id } }';
-  expect(await member.post(query)).toEqual({
-    data: { attachments: { totalCount: 1, nodes: [{ id: '1' }] }, attachment: { id: '1' } },
-  });
-  expect(await outsider.post(query)).toEqual({
-    data: { attachments: { totalCount: 0, nodes: [] }, attachment: null },
-  });
-  const addAttachment = 'mutation { addAttachment(input: { commentId: 1 }) { bookmark } }';
-  expect(await outsider.codesOf(addAttachment)).toEqual(['ATTACHMENT_FORBIDDEN']);
 });

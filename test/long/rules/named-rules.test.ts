@@ -1,14 +1,11 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { readClusterConfig } from '../../../src/config/cluster-config.js';
-import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run } from '../../support/adopted.js';
 import { startWithTokens, type Caller } from '../../support/callers.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
-import { needs } from '../../support/needs.js';
-import { extractOlderApplication } from '../../support/older-versions.js';
 
 /* What test/cluster/cases/named-rules.yaml cannot reach. Each test continues the previous test. */
 
@@ -41,33 +38,16 @@ function subscribe(caller: Caller, document: string) {
   return (count: number) => waitFor(`${count} events arrive`, () => (events.length >= count ? events : null));
 }
 
-describe('a project of version 0.8.0 gets named rules', needs('the Git history'), () => {
+describe('a project with named rules', () => {
   let cluster: TestCluster;
   const command = (name: string) => run([name], { CLUSTER_CONFIG: cluster.definition.path });
 
   beforeAll(async () => {
-    cluster = await TestCluster.prepare({ names: ['n1'], adjust: withSettings({ spaces: withoutRules }) });
-    cluster.setApplication(extractOlderApplication('0.8.0', cluster.directory));
+    cluster = await TestCluster.prepare({ names: ['n1'], adjust: withSettings({ spaces: withRules }) });
     await cluster.restart('n1');
     await waitForSchema(cluster);
   });
   afterAll(() => cluster.stop());
-
-  test('only after its node is upgraded', async () => {
-    await cluster.reconfigure(withSettings({ spaces: withRules }));
-    const { code, output } = await command('release');
-    expect(code, output).toBe(1);
-    expect(output).toContain('spaces.channels.rules: version 0.8.0 does not know this');
-    expect(output).toContain('spaces.messages.fields.channel_id.update: version 0.8.0 does not know this');
-
-    await cluster.kill('n1', 'SIGTERM');
-    cluster.setApplication(bundledApplicationDir);
-    await cluster.restart('n1');
-    await waitForSchema(cluster);
-    const plan = await command('plan');
-    expect(plan.code, plan.output).toBe(0);
-    expect(plan.output).not.toContain('More users can');
-  });
 
   test('live queries and subscriptions follow a name over three spaces', async () => {
     const gateway = await startWithTokens(cluster);

@@ -1,11 +1,7 @@
-import { mkdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { configWith, startWithTokens, type Caller } from '../../support/callers.js';
+import { startWithTokens, type Caller } from '../../support/callers.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
-import { needs } from '../../support/needs.js';
-import { extractOlderApplication } from '../../support/older-versions.js';
 import { ShardedCluster } from '../../support/sharded-cluster.js';
 
 /* Rules by row through a failover, with shards, and in front of an older node. */
@@ -115,46 +111,4 @@ test('a rule with a relation to another shard holds after a bucket has moved, an
   expect(await waitFor('the subscription has ended', () => subscription.events[0] ?? null)).toBe(
     'NOT_AVAILABLE',
   );
-});
-
-const serializable = `import { mutation, t } from 'employee-gateway';
-export const use = mutation({ returns: t.int, writes: ['tags'], isolation: 'serializable' }, async (_, db) => {
-  db.tags.update('1', { uses: (await db.tags.get('1')).uses + 1 });
-}, () => 1);`;
-
-test('a node of version 0.4.0 shows and changes no hidden row', needs('the Git history'), async () => {
-  const tags = { fields: [id, { name: 'uses', type: 'unsigned' }], rows: [[1, 0]] };
-  const open = { notes: { fields: [id, tenant], rows: [[1, 'bolt']] }, tags };
-  const cluster = await TestCluster.prepare({
-    names: ['a1'],
-    adjust: withSettings({ spaces: open, isolation: undefined }),
-  });
-  onTestFinished(() => cluster.stop());
-  cluster.setApplication(extractOlderApplication('0.4.0', cluster.directory));
-  await cluster.restart('a1');
-  await mkdir(join(cluster.directory, 'operations'));
-  await writeFile(join(cluster.directory, 'operations/own.js'), serializable);
-  const CLUSTER_CONFIG = await configWith(cluster, { ...open, notes });
-  const acme = await (
-    await serve(cluster, { CLUSTER_CONFIG, REQUEST_TIMEOUT_MS: '2000' })
-  ).as({ tenant: 'acme' });
-  await waitFor(
-    'a space without rules is served',
-    async () => (await acme.codesOf('{ tag(id: 1) { id } }')).length === 0,
-  );
-
-  const requests = [
-    '{ note(id: 1) { id } }',
-    '{ notes { nodes { id } } }',
-    '{ notes { totalCount } }',
-    'mutation { removeNote(input: { id: 1 }) { bookmark } }',
-    // It lacks these writes.
-    'mutation { upsertTag(input: { id: 1, uses: 1 }) { bookmark } }',
-    'mutation { updateTag(input: { id: 1, increment: { uses: 1 } }) { bookmark } }',
-    'mutation @transaction { removeTag(input: { id: 1 }) { bookmark } }',
-    'mutation { use }',
-  ];
-  const codes = await Promise.all(requests.map((request) => acme.codesOf(request)));
-  expect(codes).toEqual(requests.map(() => ['NODE_OUTDATED']));
-  expect(await cluster.evaluate('a1', 'return box.space.notes:len()')).toBe(1);
 });

@@ -1,11 +1,8 @@
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
-import { run } from '../../support/adopted.js';
-import { TestCluster, useCluster, withSettings } from '../../support/cluster.js';
+import { useCluster, withSettings } from '../../support/cluster.js';
 import { existing, fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
-import { needs } from '../../support/needs.js';
-import { extractOlderApplication } from '../../support/older-versions.js';
 import { past, removeDue } from '../expiry/project.js';
 
 /* Unique keys with a condition: their types, and the spaces of other programs. test/cluster/cases has the ordinary cases. */
@@ -131,21 +128,5 @@ test('a row does not expire while set_null would make a duplicate', async () => 
   await cluster().evaluate('a1', removeDue);
   expect(await gateway.ask('{ seats { nodes { holdId } } }')).toEqual({
     seats: { nodes: [{ holdId: null }, { holdId: '1' }] },
-  });
-});
-
-test('beside version 0.9.0, the release of such a key is refused', needs('the Git history'), async () => {
-  const older = await TestCluster.prepare({
-    names: ['n1'],
-    adjust: withSettings({ spaces: { plans: { fields: planFields } } }),
-  });
-  onTestFinished(() => older.stop());
-  older.setApplication(extractOlderApplication('0.9.0', older.directory));
-  await older.restart('n1');
-  await waitForSchema(older);
-  await older.reconfigure(withSettings({ spaces: { plans: { fields: planFields, unique: [isLive] } } }));
-  expect(await run(['release'], { CLUSTER_CONFIG: older.definition.path })).toEqual({
-    code: 1,
-    output: expect.stringContaining('version 0.9.0 does not know this'),
   });
 });

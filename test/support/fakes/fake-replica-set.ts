@@ -13,6 +13,7 @@ import type { LeadershipEvent, NodeView, ReplicaSetView } from '../../../src/rep
 import type { Shards } from '../../../src/shards/shards.js';
 import type { NodeStatus } from '../../../src/tarantool/node-status.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
+import { protocolVersion } from '../../../src/tarantool/protocol-version.js';
 import { spaces } from '../spaces.js';
 import { createFailedKeys } from './fake-failed-keys.js';
 import { FakeRecords, type Row } from './fake-records.js';
@@ -214,6 +215,7 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
       status: {
         name,
         instanceUuid: `uuid-${index}`,
+        protocol: protocolVersion,
         bootId: `boot-${index}`,
         version: '3.3.0',
         uptimeSeconds: 60,

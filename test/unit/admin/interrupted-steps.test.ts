@@ -56,7 +56,6 @@ test.for([
   ['a reload in progress', async () => reply({ refusal: 'Busy', code: 'RELOADING' })],
   ['an exceeded fiber slice', async () => reply({ refusal: 'fiber slice is exceeded', code: 'FAILED' })],
   ['an exceeded fiber slice outside of the step', () => Promise.resolve('- error: fiber slice is exceeded')],
-  ['a refusal of a deposed leader of version 0.5', async () => reply({ refusal: 'Not the leader' })],
 ] as const)('a step is repeated after %s', async ([, fail]) => {
   const { nodes, shard } = setUp(failOnce(fail));
   expect(await nodes.runOnLeader(shard, 'release.announce', announcement)).toEqual({
@@ -144,7 +143,7 @@ const timeouts = { absenceMs: 60_000, agreementMs: 60_000, replicationMs: 60_000
 test('a release does not wait for the rows that only a deposed leader had', async () => {
   const caughtUp: string[] = [];
   const { nodes, replicaSet } = setUp(async (node, expression) => {
-    if (expression.includes('release.reload')) return reply({ result: hash });
+    if (expression.includes('release.reload')) return reply({ result: { hash, variant: hash } });
     if (expression.includes('release.progress'))
       return reply({ result: { ...progress, position: getPosition(node) } });
     if (expression.includes(encode(getPosition('instance002')))) {
@@ -172,7 +171,7 @@ function beginLongRelease(
 ) {
   let minutes = 0;
   const { nodes, replicaSet } = setUp(async (node, expression) => {
-    if (expression.includes('release.reload')) return reply({ result: hash });
+    if (expression.includes('release.reload')) return reply({ result: { hash, variant: hash } });
     if (!expression.includes('release.progress')) return reply({ result: null });
     minutes += 1;
     if (minutes % minutesPerTerm === 0) replicaSet.elect(node);
@@ -204,7 +203,7 @@ test.for([
 ])('a release with a slow follower whose data grows: %o', async ({ isTotal, outcome }) => {
   let used = 0;
   const { nodes, replicaSet } = setUp(async (node, expression) => {
-    if (expression.includes('release.reload')) return reply({ result: hash });
+    if (expression.includes('release.reload')) return reply({ result: { hash, variant: hash } });
     if (expression.includes('release.progress'))
       return reply({ result: { ...progress, position: getPosition(node) } });
     if (node !== 'instance002' || used === 10) return reply({ result: null });
@@ -222,8 +221,7 @@ const chunk = (text: string) => reply({ result: Buffer.from(text).toString('base
 /** Reads a file of two chunks. The leader becomes unreachable between them, and `readSecond` replies for the second. */
 async function readFile(readSecond: (signal: AbortSignal) => Promise<string>): Promise<string> {
   const { nodes, shard, replicaSet } = setUp(async (node, expression, signal) => {
-    const isReadAt = (offset: number) =>
-      expression.includes(encode({ id: 'id', name: 'file', offset, accepts_plain: true }));
+    const isReadAt = (offset: number) => expression.includes(encode({ id: 'id', name: 'file', offset }));
     if (isReadAt(0)) return chunk('a');
     if (isReadAt(2)) return chunk('');
     if (!isReadAt(1)) return reply({ result: true });

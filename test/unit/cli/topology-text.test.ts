@@ -5,6 +5,7 @@ import { paintWithoutColors } from '../../../src/base/terminal.js';
 import { formatDuration } from '../../../src/base/format-duration.js';
 import { renderSummaryLine } from '../../../src/cli/topology-summary.js';
 import { renderTopology } from '../../../src/cli/topology-text.js';
+import { protocolVersion } from '../../../src/tarantool/protocol-version.js';
 import { afterResignation, sick } from '../../support/fakes/node-health.js';
 
 const names = ['instance001', 'instance002', 'instance003'];
@@ -40,6 +41,7 @@ function statusOf(name: string, changes: Partial<NodeStatus> = {}): NodeStatus {
   return {
     name,
     instanceUuid: 'c5bfd89f-0d2f-4b8d-a8a4-d5f5b7b5a001',
+    protocol: protocolVersion,
     bootId: 'e2a2b3f0-6a41-4d25-9f8c-d7d8a5a3a002',
     version: '3.3.0-0-g5fc82b85d6',
     packageVersion: '0.5.0',

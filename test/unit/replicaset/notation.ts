@@ -1,12 +1,14 @@
 import type { NodeStatus, ReplicationLinkStatus } from '../../../src/tarantool/node-status.js';
 import type { Observation } from '../../../src/replicaset/reducer.js';
 import type { LeadershipEvent, ReplicaSetView } from '../../../src/replicaset/view.js';
+import { protocolVersion } from '../../../src/tarantool/protocol-version.js';
 
 /** The status of a healthy node with these changes. */
 export function statusOf(name: string, given: Partial<NodeStatus> = {}): NodeStatus {
   return {
     name,
     instanceUuid: `uuid-of-${name}`,
+    protocol: protocolVersion,
     bootId: `boot-of-${name}`,
     version: '3.3.0',
     uptimeSeconds: 60,

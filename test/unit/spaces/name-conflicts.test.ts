@@ -1,6 +1,5 @@
 import { parse, validate, validateSchema, type GraphQLSchema } from 'graphql';
 import { expect, test } from 'vitest';
-import { listNewerKeys } from '../../../src/admin/release/newer-keys.js';
 import { warnOfTakenNames } from '../../../src/admin/release/taken-names.js';
 import { listAllPermissions } from '../../../src/auth/field-permissions.js';
 import { runAtOnce } from '../../../src/base/slices.js';
@@ -95,7 +94,7 @@ const listNamesOfVersion0_9 = ({ type, types }: SpaceNames) => [
   `Add${types}Payload`,
 ];
 
-test('a random project has the names of version 0.9.0, or needs a later version', () => {
+test('a random project keeps the names of version 0.9.0, unless they conflict', () => {
   const dice = new Dice(105);
   const spaceNames = generatedTypes
     .flatMap((type) => [type, type.replace('Customer', 'CustomerOrder'), type.replace('Customer', 'Movie')])
@@ -109,13 +108,11 @@ test('a random project has the names of version 0.9.0, or needs a later version'
     const spaces = declare(given);
     const formerNames = spaces.flatMap(({ names }) => listNamesOfVersion0_9(names));
     const actualNames = spaces.flatMap(({ names }) => [names.type, ...Object.values(names.supportTypes)]);
-    const newerKeys = listNewerKeys({ declaration: { given, givenAccess: undefined }, spaces });
 
     const wasServed = new Set(formerNames).size === formerNames.length;
     counts[wasServed ? 'served' : 'refused'] += 1;
     expect(new Set(actualNames).size).toBe(actualNames.length);
     expect(actualNames.join() === formerNames.join()).toBe(wasServed);
-    expect(newerKeys.some(({ version }) => version === '0.10.0')).toBe(!wasServed);
   }
   expect(Math.min(counts.served, counts.refused)).toBeGreaterThan(40);
 });

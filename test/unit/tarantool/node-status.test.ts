@@ -8,6 +8,7 @@ const answer = {
   instance_uuid: '0c8f3a7e-0000-4000-8000-000000000002',
   boot_id: '5b0d7f60-0000-4000-8000-000000000001',
   version: '2.6.0-0-g47aa4e01e',
+  protocol: 2,
   uptime: 12.5,
   pid: 4711,
   role: 'follower',
@@ -40,6 +41,7 @@ describe('the status of a node', () => {
       instanceUuid: '0c8f3a7e-0000-4000-8000-000000000002',
       bootId: '5b0d7f60-0000-4000-8000-000000000001',
       version: '2.6.0-0-g47aa4e01e',
+      protocol: 2,
       uptimeSeconds: 12.5,
       pid: 4711,
       role: 'follower',
@@ -85,6 +87,17 @@ describe('the status of a node', () => {
     ['has stopped', { age: 17, mark_age: 16 }, false],
   ])('tells whether an archive that %s is running', (_, archive, isRunning) => {
     expect(parseNodeStatus({ ...answer, archive }).archive).toEqual({ ageSeconds: archive.age, isRunning });
+  });
+
+  test('has the minimum protocol if it is of the previous release', () => {
+    const status = parseNodeStatus({ ...answer, protocol: undefined, package_version: '0.10.0' });
+    expect(status.protocol).toBe(1);
+  });
+
+  test.each(['0.9.0', undefined])('is rejected if it is of the version %s', (version) => {
+    expect(() => parseNodeStatus({ ...answer, protocol: undefined, package_version: version })).toThrow(
+      'instance002 is older than version 0.10.0. Upgrade through 0.10.0, or stop the cluster first',
+    );
   });
 
   test('can have unknown fields: nodes are upgraded before gateways', () => {

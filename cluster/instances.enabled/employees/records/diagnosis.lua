@@ -1,5 +1,4 @@
 -- records.diagnosis(): the configuration and state of this node, for `employee-gateway check`. Changes nothing.
-local capacity = require('records.storage.capacity')
 local clock = require('clock')
 local expiry = require('records.expiry.expiry')
 local leadership = require('replicaset.leadership')
@@ -80,8 +79,6 @@ local function diagnosis()
         net_msg_max = box.cfg.net_msg_max,
         wal_mode = box.cfg.wal_mode,
         lacks_start_hook = leadership.has_synchronous_spaces() and not process.has_start_hook,
-        -- For `check` of version 0.4 and older.
-        memory = capacity.memory(),
     }
 end
 

@@ -4,11 +4,11 @@ local archive_mark = require('records.storage.archive_mark')
 local capacity = require('records.storage.capacity')
 local clock = require('clock')
 local fiber = require('fiber')
-local former_fields = require('records.catalog.former_fields')
 local gateway_code = require('records.releases.gateway_code')
 local gateways = require('records.releases.gateways')
 local own_file = require('records.releases.own_file')
 local preparation = require('records.schema.preparation')
+local protocol = require('records.releases.protocol')
 local refusals = require('records.releases.refusals')
 local shard = require('records.sharding.shard')
 local slices = require('records.storage.slices')
@@ -122,10 +122,10 @@ local function declaration_problems()
 end
 
 local compare_spaces = limit_cost(function()
-    return {problems = declaration_problems(), former_fields = former_fields.list(), shard = shard.describe_spaces()}
+    return {problems = declaration_problems(), shard = shard.describe_spaces()}
 end)
 
-local function declaration(caller, comparison)
+local function declaration(caller)
     local needs_outline = gateways.note_poll(caller)
     gateway_code.note_poll(caller)
     return {
@@ -138,10 +138,8 @@ local function declaration(caller, comparison)
         of_gateways = gateways.others(),
         of_commands = gateways.of_commands(),
         has_gateways = gateways.any_agrees(),
-        older_gateways = gateways.older_hosts(),
         gateway_versions = gateways.other_versions(),
         gateway_code = gateway_code.list(),
-        former_fields = comparison.former_fields,
         release = stored.announced(),
     }
 end
@@ -173,6 +171,7 @@ local function status(caller, tunnel_request, hold_seconds, is_command)
     if type(tunnel_request) == 'table' then
         return tunnel(tunnel_request)
     end
+    protocol.check_poll(caller)
     if type(hold_seconds) == 'number' and hold_seconds > 0 then
         leadership.wait_until_writable(math.min(hold_seconds, MAX_HOLD_SECONDS))
     end
@@ -196,10 +195,10 @@ local function status(caller, tunnel_request, hold_seconds, is_command)
         schema_version = schema.stored_version(),
         awaits_grants = grants.are_pending(leader.term),
         package_version = version,
+        protocol = protocol.VERSION,
         can_relay = true,
         read_batches = true,
-        keeps_moments = true,
-        declaration = declaration(caller, comparison),
+        declaration = declaration(caller),
         declaration_problems = comparison.problems,
         buckets = shard.status(comparison.shard),
         health = resignation.report(),

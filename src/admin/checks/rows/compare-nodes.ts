@@ -12,7 +12,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { systemClock } from '../../../base/clock.js';
 import { describeUnreachable } from '../../../replicaset/view.js';
 import { NodeError } from '../../../tarantool/errors.js';
-import { hasFeature, nodeFeatures } from '../../../tarantool/node-features.js';
 import { isCutOffFromLeader } from '../cluster-checks.js';
 import {
   type ClusterFacts,
@@ -98,10 +97,7 @@ export async function compareNodes(facts: ClusterFacts, options: ComparisonOptio
     const writableCount = listReachableNodes(facts).filter(({ status }) => status.writable).length;
     const nodes = new ComparedNodes(connections, { writableCount });
     const spaces = nodes.names.length > 1 ? await compareSpaces(nodes, options) : [];
-    const canCompareSchema = listReachableNodes(facts)
-      .filter(({ name }) => nodes.names.includes(name))
-      .every(({ status }) => hasFeature(status, 'schemaComparison'));
-    const comparesSchema = options.depth === 'contents' && canCompareSchema;
+    const comparesSchema = options.depth === 'contents';
     const systemSpaces = comparesSchema ? await compareSystemSpaces(nodes, options) : [];
     const skippedNodes = [...unfit, ...nodes.skipped];
     return { depth: options.depth, nodes: nodes.names, skippedNodes, spaces, systemSpaces };
@@ -114,7 +110,6 @@ export async function compareNodes(facts: ClusterFacts, options: ComparisonOptio
 function findObstacle(node: NodeFacts, leader: string | null): string | null {
   const { name, result } = node;
   if (result.kind === 'failure') return describeUnreachable(toNodeView(node));
-  if (!hasFeature(result.status, 'comparison')) return `older than version ${nodeFeatures.comparison}`;
   if (result.diagnosis instanceof NodeError) return 'records.diagnosis cannot be called';
   return isCutOffFromLeader({ name, ...result }, leader) ? 'no replication from the leader' : null;
 }

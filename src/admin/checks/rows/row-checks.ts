@@ -1,6 +1,5 @@
 import { groupBy } from '../../../base/group-by.js';
 import { formatQuantity } from '../../../base/quantities.js';
-import { nodeFeatures } from '../../../tarantool/node-features.js';
 import {
   type CheckFinding,
   type CheckVerdict,
@@ -105,11 +104,7 @@ function reportAgreement({ depth, nodes, spaces, systemSpaces }: NodeComparison)
 }
 
 function describeSystemSpaces(systemSpaces: readonly ComparedSpace[]): readonly string[] {
-  if (systemSpaces.length === 0)
-    return [
-      `functions and privileges are compared only on nodes of version ${nodeFeatures.schemaComparison} or later`,
-    ];
-  const areEqual = systemSpaces.every(({ problem }) => problem === null);
+  const areEqual = systemSpaces.length > 0 && systemSpaces.every(({ problem }) => problem === null);
   return areEqual ? ['also the same schema, functions, users and privileges'] : [];
 }
 

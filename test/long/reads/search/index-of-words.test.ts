@@ -1,5 +1,4 @@
 import { afterAll, expect, test } from 'vitest';
-import { bundledApplicationDir } from '../../../../src/node-setup/node-command.js';
 import type { Adjust } from '../../../../tools/testkit/private-config.js';
 import { repeatUntilAborted } from '../../../../tools/testkit/repeat-until-aborted.js';
 import { waitForSchema } from '../../../../tools/testkit/wait-for-schema.js';
@@ -9,8 +8,6 @@ import { callerOf } from '../../../support/callers.js';
 import { onLeader } from '../../../support/changes.js';
 import { useCluster } from '../../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../../support/gateway.js';
-import { needs } from '../../../support/needs.js';
-import { extractOlderApplication } from '../../../support/older-versions.js';
 import { waitForLinks } from '../../../support/replication.js';
 import { expectExactIndex, fields, pageOf, searchOf, waitForIndex } from './articles.js';
 
@@ -48,12 +45,6 @@ async function transferTo(to: string): Promise<void> {
     await gateway.ask('mutation ($to: String!) { transferLeadership(to: $to) { term } }', { to });
     return false;
   });
-}
-
-async function restart(name: string): Promise<void> {
-  await cluster().kill(name, 'SIGTERM');
-  await cluster().restart(name);
-  await waitForLinks(cluster());
 }
 
 test('a release adds search to a filled space while clients write', async () => {
@@ -197,22 +188,6 @@ test('the index stays through a failover, also to a node whose file lacks the ke
   expect(await gateway.ask(searchOf('zebra'))).toEqual(pageOf(20003));
   await expectExactIndex(cluster(), await follower());
   expect(await buildsOn(name)).toBe(1);
-});
-
-test('it is built again after an older version has led', needs('the Git history'), async () => {
-  const [current, older] = [await leader(), await follower()];
-  cluster().setApplication(extractOlderApplication('0.4.0 before search', cluster().directory));
-  await declare(undefined);
-  await restart(older);
-  cluster().setApplication(bundledApplicationDir);
-  await declare(['title', 'body']);
-  await transferTo(older);
-  await cluster().evaluate(older, "box.space.articles:replace({20003, 'Okapi'})");
-  await expect(gateway.ask(searchOf('okapi'))).rejects.toMatchObject({ codes: ['NODE_OUTDATED'] });
-  await transferTo(current);
-  await expectExactIndex(cluster(), current);
-  expect(await gateway.ask(searchOf('okapi'))).toEqual(pageOf(20003));
-  await restart(older);
 });
 
 test('a truncation empties it, other fields replace it, and it goes with the key', async () => {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { checkReceipts } from '../../../../tools/chaos/checks/check-receipts.js';
 import type { NodeStatus } from '../../../../src/tarantool/node-status.js';
+import { protocolVersion } from '../../../../src/tarantool/protocol-version.js';
 import { type Batch, type BatchRead, checkBatches } from '../../../../tools/chaos/checks/check-batches.js';
 import { type Increment, checkCounters } from '../../../../tools/chaos/checks/check-counters.js';
 import { type ReceivedEvent, checkSubscribers } from '../../../../tools/chaos/checks/check-subscribers.js';
@@ -151,6 +152,7 @@ describe('The check of the view', () => {
   const statusOf = (name: string, changes: Partial<NodeStatus> = {}): NodeStatus => ({
     name,
     instanceUuid: '',
+    protocol: protocolVersion,
     bootId: '',
     version: '',
     uptimeSeconds: 1,

@@ -19,6 +19,7 @@ import { parseSettings } from '../../../../src/config/settings.js';
 import { NodeError, type NodeErrorCode } from '../../../../src/tarantool/errors.js';
 import type { NodeDiagnosis } from '../../../../src/tarantool/node-diagnosis.js';
 import type { NodeStatus, ReplicationLinkStatus } from '../../../../src/tarantool/node-status.js';
+import { protocolVersion } from '../../../../src/tarantool/protocol-version.js';
 import { afterResignation, healthy, sick } from '../../../support/fakes/node-health.js';
 
 const settings = parseSettings({}, { cwd: '/', packageRoot });
@@ -39,6 +40,7 @@ const declaration = { hash, ageSeconds: 300, ofGateways: [], release: null, need
 const statusOf = (name: string, changes: Partial<NodeStatus>): NodeStatus => ({
   name,
   instanceUuid: name,
+  protocol: protocolVersion,
   bootId: name,
   version: '3.3.5-0-g5fc82b85d6',
   packageVersion: '0.5.0',
@@ -279,13 +281,6 @@ describe('the check of the release', () => {
   test('only warns of another version of the package', () => {
     expect(problemsOf(facts({ [first]: { status: { packageVersion: '0.5.1' } } }))).toEqual([
       expect.stringMatching(/^release: warning: the packages differ: 0.5.1 on instance001; 0.5.0 on /),
-    ]);
-  });
-
-  test('finds a node without a declaration among others', () => {
-    expect(problemsOf(facts({ [third]: older }))).toEqual([
-      expect.stringMatching(/^release: warning: .*an older one on instance003/),
-      expect.stringMatching(/^release: error: .*none reported on instance003: upgrade /),
     ]);
   });
 

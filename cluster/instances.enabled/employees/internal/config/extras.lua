@@ -94,7 +94,7 @@ end
 local function start(options, configuration)
     local founding_permit = require('replicaset.founding_permit')
     local memory_limit = require('replicaset.memory_limit')
-    -- Otherwise the leader would take a starting node for one of an older version.
+    -- The leader must know the limit of a starting node, too: records/rebuild/obstacles.lua.
     box.broadcast(memory_limit.KEY, options.memtx_memory)
     local directory = resolve_directory(options, options.memtx_dir)
     local node_start = {

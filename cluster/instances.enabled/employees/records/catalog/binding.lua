@@ -26,7 +26,6 @@ local binding = {}
 ---@field was_required boolean? Whether the field was required at first. Nil if that has never changed (write/fingerprints.lua).
 ---@field is_pending boolean? True while the field is not served, because its index or its values are incomplete.
 ---@field is_removed boolean? True if the field was removed, so that its name is free again.
----@field erased_names string[]? The names that a removed field had (catalog/former_fields.lua).
 ---@field has_values boolean? True until the values of a removed field are erased.
 ---@field has_no_copies boolean? True once the copies of the values of a removed field are erased too (schema/field_copies.lua).
 ---@field checked_as string? The real type of a field that is stored as `any`. Reading by catalog/formats.lua removes this key.

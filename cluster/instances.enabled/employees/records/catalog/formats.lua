@@ -6,17 +6,7 @@
 local revisions = require('records.catalog.revisions')
 local type_constraint = require('records.values.type_constraint')
 
-local formats = {
-    -- The key by which a node tells its peers that it knows `checked_as`. Watching a key needs no privilege.
-    KNOWS_CHECKED_TYPES = 'records.knows_checked_types',
-}
-
--- Tells the other nodes that this node understands `checked_as`. Tarantool 2.6 cannot broadcast.
-function formats.announce()
-    if box.broadcast ~= nil then
-        box.broadcast(formats.KNOWS_CHECKED_TYPES, true)
-    end
-end
+local formats = {}
 
 -- Replaces the function id in each type constraint with the name of the function. Changes the format, and returns it.
 local function restore_function_names(format)
@@ -50,7 +40,7 @@ local function decode_entry(stored)
     end
     local entry = table.deepcopy(stored)
     entry.checked_as = nil
-    -- A leader of an older version can have given the field another type, and left `checked_as` behind.
+    -- A stored format can have a leftover `checked_as` beside a real type.
     if entry.type == 'any' then
         entry.type = stored.checked_as
     end

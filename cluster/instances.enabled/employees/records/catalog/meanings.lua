@@ -25,7 +25,7 @@ local meanings = {}
 ---@field name string
 ---@field renamed_from string|nil
 ---@field singular string
----@field plural string|nil Missing in the outline of a gateway of version 0.5, which has no references either.
+---@field plural string
 ---@field existing boolean|nil
 ---@field fields NamedField[]
 

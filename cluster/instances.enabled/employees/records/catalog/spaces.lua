@@ -59,7 +59,6 @@ function spaces.configure(parsed, found)
     spaces.parsed, mistakes = parsed, found
     drop_catalogs()
     collated_fields.forget_replacements(parsed)
-    formats.announce()
     formats.allow_editing()
 end
 

@@ -6,7 +6,6 @@ local memos = {}
 ---@class Memo
 ---@field claims Claims? Of declaration/names.lua.
 ---@field binding KeptBinding? Of catalog/bound_spaces.lua.
----@field former_names {revision: Revision, names: string[]}? Of catalog/former_fields.lua.
 ---@field do_rows_fit boolean? Whether sampled rows fit the sharding key (catalog/samples.lua). Nil while the space is empty.
 ---@field collation_states table<table, 'applied'|'replaced'> Of catalog/collated_fields.lua.
 ---@field values_valid_in table<table, integer|false> The term in which all rows had declared `values` (schema/enums.lua).

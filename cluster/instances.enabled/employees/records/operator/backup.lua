@@ -23,8 +23,6 @@ local SNAPSHOT_TIMEOUT_SECONDS = 300
 local MAJORITY_TIMEOUT_SECONDS = 30
 -- Each chunk costs a connection and a login. But all requests wait while a chunk is encoded.
 local CHUNK_BYTES = 2 ^ 20
--- Commands before version 0.8 do not accept a plain result, and the encoding of their replies is much slower.
-local LEGACY_CHUNK_BYTES = 128 * 1024
 
 local backup = {}
 
@@ -175,25 +173,15 @@ end)
 
 -- Returns the chunk of the file `request.name` at `request.offset`, in Base64url. Returns '' at the end of the file.
 backup.read = with_lease(function(lease, request)
-    -- A process of version 0.5.0 can load this file after an upgrade, and still have its former steps.lua.
-    local is_plain = request.accepts_plain and steps.plain ~= nil
-    local chunk_bytes = LEGACY_CHUNK_BYTES
-    if is_plain then
-        chunk_bytes = CHUNK_BYTES
-    end
-
     local file = assert(fio.open(lease.paths[request.name], {'O_RDONLY'}))
     -- By default, Tarantool 2.6 reads into a shared buffer, which other fibers overwrite meanwhile.
-    local buffer = ffi.new('char[?]', chunk_bytes)
-    local size, err = file:pread(ffi.cast('char *', buffer), chunk_bytes, request.offset)
+    local buffer = ffi.new('char[?]', CHUNK_BYTES)
+    local size, err = file:pread(ffi.cast('char *', buffer), CHUNK_BYTES, request.offset)
     file:close()
     assert(size, err)
 
     local encoded = digest.base64_encode(ffi.string(buffer, size), {nowrap = true, urlsafe = true})
-    if is_plain then
-        return steps.plain(encoded)
-    end
-    return encoded
+    return steps.plain(encoded)
 end)
 
 return backup

@@ -32,12 +32,10 @@ local TIMEOUT_SECONDS = 20
 
 local release = {}
 
-release.plan = steps.on_leader(function(...) return rebuild.scan_between_swaps(make_plan, ...) end)
 release.read_values = steps.on_leader(function(...) return rebuild.scan_between_swaps(value_pages.read, ...) end)
 
 -- Takes {spaces, access, removed_spaces} of a config.yaml, and `tests_all`: true to test the stored rows against old constraints too.
 -- `settings` are those of operator/build_plan.lua.
--- The argument of `release.plan` is fixed by the commands of version 0.5.0.
 release.plan_with_options = steps.on_leader(function(request)
     return rebuild.scan_between_swaps(make_plan, request.spaces, request)
 end)
@@ -55,7 +53,7 @@ release.plan_changes = steps.on_leader(function(request)
     return rebuild.scan_between_swaps(make_plan, given, request)
 end)
 
--- Reads config.yaml again. Returns the hash of its declaration, or {hash, variant} with `options.with_variant`.
+-- Reads config.yaml again. Returns the hash and the variant of its declaration.
 function release.reload(options)
     local config = require('config')
     -- Tarantool 2.6 has no config.info.
@@ -70,10 +68,7 @@ function release.reload(options)
     config:reload()
     -- Lets the leaders see the new hash of this node.
     agreement.publish()
-    if options ~= nil and options.with_variant then
-        return {hash = own_file.hash, variant = own_file.variant}
-    end
-    return own_file.hash
+    return {hash = own_file.hash, variant = own_file.variant}
 end
 
 local function get_wal_position()

@@ -3,6 +3,7 @@
 local fiber = require('fiber')
 local json = require('json')
 local leadership = require('replicaset.leadership')
+local protocol = require('records.releases.protocol')
 local transient_errors = require('replicaset.transient_errors')
 
 -- Why a step was refused. The command repeats the step after any code but FAILED.
@@ -18,14 +19,7 @@ local CODES = {
     FAILED = 'FAILED',
 }
 
--- Commands of version 0.5.0 ignore the code, and repeat a step only if the message begins with "Not the leader".
-local LEGACY_RETRY_MESSAGE = 'Not the leader, or read-only'
-
 local POLL_SECONDS = 0.005
-
--- The role `roles.records` requires this file, so the role is normally still loading at this point. If the role is loaded already, it
--- is the role of version 0.5.0, which did not require this file: an upgrade has replaced the files under a running process.
-local IS_PROCESS_OUTDATED = type(package.loaded['roles.records']) == 'table'
 
 local steps = {CODES = CODES}
 
@@ -64,7 +58,7 @@ end
 function steps.on_leader(step)
     return function(argument)
         if not leadership.may_write() then
-            steps.refuse(CODES.NOT_LEADER, LEGACY_RETRY_MESSAGE)
+            steps.refuse(CODES.NOT_LEADER, 'Not the leader, or read-only')
         end
         return step(argument)
     end
@@ -84,7 +78,7 @@ function steps.writing_on_leader(step)
         if getmetatable(err) == Refusal then
             error(err)
         elseif is_transient_error(err) or not leadership.may_write() then
-            steps.refuse(CODES.INTERRUPTED, LEGACY_RETRY_MESSAGE)
+            steps.refuse(CODES.INTERRUPTED, 'A failover or a concurrent write has interrupted the step')
         end
         -- Code that also serves gateways fails by raising a table, the reply for the gateway. The operator needs only its message.
         if type(err) == 'table' and err.message then
@@ -125,11 +119,11 @@ end
 
 local function call_step(name, argument)
     local module_name, function_name = name:match('^(.+)%.(.+)$')
-    -- Only the steps of a backup work with the modules of version 0.5.0.
-    if IS_PROCESS_OUTDATED and module_name ~= 'backup' then
-        steps.refuse(CODES.FAILED, 'its files are newer than its process: restart the node, see docs/maintenance.md')
-    end
     local step = require('records.operator.' .. module_name)[function_name]
+    if step == nil then
+        -- A newer command calls no step of this node.
+        steps.refuse(CODES.FAILED, protocol.describe_too_old('This command'))
+    end
     return step(argument)
 end
 

@@ -2,7 +2,6 @@
 local arithmetic = require('records.values.arithmetic')
 local cursors = require('records.read.cursors')
 local digested_rows = require('records.read.digested_rows')
-local gateways = require('records.releases.gateways')
 local row_values = require('records.values.row_values')
 local tuple_fields = require('records.values.tuple_fields')
 local wire = require('records.values.wire')
@@ -65,8 +64,7 @@ local function encode_selected(space, selection, row)
     return values, bytes
 end
 
--- An overflow fails only this value. In a filter, an order or a total it fails the read, whose result would be wrong. It also fails
--- the read during an upgrade, because an older gateway would give the error to custom code as the value.
+-- An overflow fails only this value. In a filter, an order or a total it fails the read, whose result would be wrong.
 local function read_selected(row, field)
     if field.derivation == nil then
         return (row_values.read(row, field))
@@ -74,7 +72,7 @@ local function read_selected(row, field)
     local done, result = pcall(row_values.read, row, field)
     if done then
         return result
-    elseif not arithmetic.is_overflow(result) or gateways.any_precedes_0_9() then
+    elseif not arithmetic.is_overflow(result) then
         error(result, 0)
     end
     return setmetatable({overflow = {message = result.message, limit = result.limit, max = result.max}}, OVERFLOW)

@@ -10,7 +10,6 @@ local obstacles = {}
 
 local WOULD_LOSE = 'a copy would lose %s; remove that for the release'
 local HAS_TRIGGER = 'a copy would lose a trigger of another program; set that by the name of the space, with trigger.set()'
-local OLD_NODE = 'a node is older than version 0.8; upgrade it first'
 local NO_MEMORY = 'a copy of %d MB does not fit; raise memtx.memory to %.0f on all nodes'
 
 function obstacles.announce()
@@ -57,11 +56,10 @@ function obstacles.find_loss(space)
     return object and WOULD_LOSE:format(object)
 end
 
--- Returns {limit} of each peer that replies; `limit` is nil for an older version. A node that is down is no obstacle: if it returns
--- with an older version and leads, the rebuild only starts over.
-local function ask_peers()
+-- Returns the memtx.memory of each peer that replies. A node that is down is no obstacle.
+local function list_peer_limits()
     local function read_limit(connection)
-        return {limit = connection:watch_once(memory_limit.KEY)}
+        return connection:watch_once(memory_limit.KEY)
     end
     local own_shard = survey.ask(read_limit, {peers = members.peers(), fetch_schema = false})['']
     return own_shard and own_shard.results or {}
@@ -79,11 +77,8 @@ function obstacles.find(space, options)
     end
 
     local limit = memory_limit.get()
-    for _, peer in ipairs(ask_peers()) do
-        if peer.limit == nil then
-            return OLD_NODE
-        end
-        limit = math.min(limit, peer.limit)
+    for _, peer_limit in ipairs(list_peer_limits()) do
+        limit = math.min(limit, peer_limit)
     end
     local needed = memory.find_needed_limit(options.copy_bytes)
     if needed > math.max(limit, options.planned_limit or 0) then

@@ -26,7 +26,7 @@ local function parse_text(value)
     return type(value) == 'string' and value:sub(1, MAX_TEXT_BYTES) or nil
 end
 
---- Records the optional argument of a status poll. Commands, and gateways before version 0.11.0, send no `code`.
+--- Records the optional argument of a status poll. Commands send no `code`.
 function gateway_code.note_poll(poll)
     local code = type(poll) == 'table' and parse_text(poll.code)
     if code then

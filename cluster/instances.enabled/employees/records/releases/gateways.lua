@@ -15,13 +15,11 @@ local MAX_DECLARATIONS = 20
 -- Enough to tell an operator where to look.
 local MAX_OTHER_VERSION_HOSTS = 20
 local MAX_VERSION_BYTES = 40
--- Only gateways of this version send a hash without a version.
-local UNREPORTED_VERSION = '0.5.0'
 
 -- {hash of a declaration -> {called_at, outline}}. All gateways with the same declaration share one entry, as do commands such as `export`.
 -- An entry of this table or the next also has `command_polled_at` and `gateway_polled_at`, after such a poll.
 local callers = {}
--- {variant -> {hash, called_at}} of the polls of gateways since version 0.8.0.
+-- {variant -> {hash, called_at}} of the polls.
 local variant_callers = {}
 -- {version and host -> {host, version, called_at}} of the gateways with another version than this node.
 local other_version_callers = {}
@@ -90,30 +88,6 @@ local function note_other_version(version)
     end
 end
 
--- Returns the sorted hosts of the gateways that have version 0.5.0, or nil if there are none. Commands of version 0.6.0 read only these.
----@return string[]?
-function gateways.older_hosts()
-    local hosts = {}
-    for _, gateway in ipairs(gateways.other_versions() or {}) do
-        if gateway.version == UNREPORTED_VERSION then
-            table.insert(hosts, gateway.host)
-        end
-    end
-    table.sort(hosts)
-    return #hosts > 0 and hosts or nil
-end
-
--- True if a gateway or a command before version 0.9.0 polls now.
----@return boolean
-function gateways.any_precedes_0_9()
-    for _, gateway in ipairs(gateways.other_versions() or {}) do
-        if gateway.version:match('^0%.[0-8]%.') then
-            return true
-        end
-    end
-    return false
-end
-
 local function note_variant(variant, hash)
     if variant_callers[variant] == nil then
         evict_oldest_if_full(variant_callers)
@@ -131,16 +105,15 @@ local function note_kind_of_caller(caller, poll)
     end
 end
 
--- Records a status poll, whose optional argument is {hash, variant, version, outline, is_command}. Returns true if the next poll needs
--- the outline.
+-- Records a status poll, whose optional argument is {hash, variant, version, protocol, outline, is_command}. Returns true if the next
+-- poll needs the outline.
 function gateways.note_poll(poll)
     if type(poll) ~= 'table' then
         return false
     end
     -- Monitoring scripts, and commands that access no rows, send no hash.
     if poll.hash ~= nil and poll.version ~= own_version then
-        local version = type(poll.version) == 'string' and poll.version or UNREPORTED_VERSION
-        note_other_version(version:sub(1, MAX_VERSION_BYTES))
+        note_other_version(tostring(poll.version):sub(1, MAX_VERSION_BYTES))
     end
     if type(poll.variant) == 'string' then
         note_variant(poll.variant, poll.hash)

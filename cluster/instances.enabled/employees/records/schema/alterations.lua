@@ -88,9 +88,6 @@ end
 
 -- Frees the names of a field, so that nothing can read or write it. The entry stays, because the later fields keep their positions.
 local function mark_removed(entry, number)
-    if not entry.is_removed then
-        entry.erased_names = {entry.name, unpack(entry.names or {})}
-    end
     entry.name = ('removed %d'):format(number)
     entry.is_removed = true
     entry.names = nil

@@ -10,7 +10,6 @@ local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
 local orders = require('records.rebuild.orders')
 local row_samples = require('records.storage.row_samples')
-local survey = require('records.sharding.survey')
 local type_constraint = require('records.values.type_constraint')
 local write_pause = require('records.storage.write_pause')
 
@@ -18,14 +17,6 @@ local format_changes = {}
 
 -- Building an index calls the constraint for each value of a checked field. This number of values adds about 0.2 s.
 local MAX_CHECKED_VALUES = 30000
-
--- True if every node understands checked fields. An older node would refuse to serve a space that has one.
-local function all_nodes_know_checked_types()
-    local function knows_checked_types(connection)
-        return connection:watch_once(formats.KNOWS_CHECKED_TYPES) == true
-    end
-    return survey.holds_everywhere(knows_checked_types)
-end
 
 -- True if a row has values behind the last field, which another program can have written. A new constraint would not check them.
 local function has_longer_rows(space)
@@ -49,8 +40,6 @@ function format_changes.can_add_checked(space)
     local is_large = write_pause.has_many_rows(space) or orders.is_large_here(space)
     if not is_tarantool_3 or not is_large then
         return false, nil
-    elseif not all_nodes_know_checked_types() then
-        return false, 'a node is unreachable, or older than version 0.6'
     elseif has_longer_rows(space) then
         return false, 'some rows have values behind the last field'
     end

@@ -313,19 +313,6 @@ local function register_read_rule(shared, catalog, space_name, read_filters)
     end
 end
 
--- Adds the read rule for a reference that a child takes from its parent. A gateway before 0.8.0 does not send that rule. Its write
--- must still succeed if the parent's value is null, so any other value counts as missing.
-local function register_inherited_reference(shared, target, field, read_filters)
-    local catalog = target.space.catalog
-    local declared = catalog.declared[field.references] or {}
-    if declared.has_rules and find_read_filter(declared, read_filters) == nil then
-        target.write.known = target.write.known or {}
-        target.write.known[field] = false
-    else
-        register_read_rule(shared, catalog, field.references, read_filters)
-    end
-end
-
 -- Returns the compiled read rule of a space if it has this filter, or nil. Most spaces have one rule for reading and writing.
 local function find_equal_read_rule(shared, space, access, given_filter)
     local rule = shared.read_rules[space.name]
@@ -374,7 +361,7 @@ local function register_read_rules(shared, target, read_filters)
     end
     for _, pair in ipairs(children.list_inherited(space, target.values, target.write.reference)) do
         if pair.own.references ~= nil then
-            register_inherited_reference(shared, target, pair.own, read_filters)
+            register_read_rule(shared, space.catalog, pair.own.references, read_filters)
         end
     end
 end

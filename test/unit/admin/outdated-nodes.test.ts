@@ -3,37 +3,24 @@ import { ClusterConnection } from '../../../src/admin/cluster-connection.js';
 import { type EvaluateOnNode, NodeSteps } from '../../../src/admin/node-steps.js';
 import { systemClock } from '../../../src/base/clock.js';
 import { readConfiguration } from '../../../src/config/configuration.js';
-import { hasFeature } from '../../../src/tarantool/node-features.js';
+import { minProtocolVersion } from '../../../src/tarantool/protocol-version.js';
 import { ChangingShards } from '../../support/fakes/changing-shards.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 import { FakeTarantool } from '../../support/fakes/fake-tarantool.js';
 
 const { signal } = new AbortController();
 
-test.for([
-  [undefined, false],
-  ['0.9.0', false],
-  ['0.11.0', true],
-  ['1.0.0', true],
-] as const)('a node of version %s can undo: %s', ([packageVersion, expected]) => {
-  expect(hasFeature({ packageVersion }, 'undo')).toBe(expected);
+test('no step runs on a node of the previous release', async () => {
+  const replicaSet = new FakeReplicaSet(systemClock);
+  replicaSet.observeNode('instance001', {}, { protocol: minProtocolVersion, packageVersion: '0.10.0' });
+  const evaluate = vi.fn<EvaluateOnNode>();
+  const nodes = new NodeSteps(new ChangingShards({ shard: replicaSet }), { evaluate, signal });
+
+  await expect(nodes.tryOnNode('instance001', 'release.erasures')).rejects.toThrow(
+    /instance001 runs version 0.10.0.*upgrade the nodes first/s,
+  );
+  expect(evaluate).not.toHaveBeenCalled();
 });
-
-test.for(['archive.identify', 'archive.retire', 'release.erasures'] as const)(
-  'a node of 0.5.0, which reports 0.4.0, is named as too old for %s',
-  async (step) => {
-    const replicaSet = new FakeReplicaSet(systemClock);
-    const declaration = { hash: 'a', ageSeconds: 0, ofGateways: [], release: null, needsOutline: false };
-    replicaSet.observeNode('instance001', {}, { declaration, packageVersion: '0.4.0' });
-    const evaluate = vi.fn<EvaluateOnNode>();
-    const nodes = new NodeSteps(new ChangingShards({ shard: replicaSet }), { evaluate, signal });
-
-    await expect(nodes.tryOnNode('instance001', step)).rejects.toThrow(
-      /^instance001 is too old.*it runs version 0.5.0, and needs 0.6.0/s,
-    );
-    expect(evaluate).not.toHaveBeenCalled();
-  },
-);
 
 test.for([
   [32, 'module not found', 'Cannot call instance001: module not found'],
