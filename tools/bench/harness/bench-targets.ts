@@ -18,6 +18,8 @@ export interface BenchTarget {
   readonly name: string;
   readonly pid: number;
   readonly url: string;
+  /** A second server, which gets half of the load. Its CPU time is not measured. */
+  readonly secondUrl?: string;
   /** Rejects with LoadError if a response is incorrect or missing. */
   run(workload: Workload, limits: LoadLimits): Promise<LoadReport>;
 }
@@ -118,7 +120,8 @@ export function createTarget(
   return {
     ...target,
     run: async ({ name, requests }, limits) => {
-      const report = await load.run({ url: target.url, requests, connections, ...limits });
+      const { url, secondUrl } = target;
+      const report = await load.run({ url, secondUrl, requests, connections, ...limits });
       const [problem] = report.problems;
       if (problem !== undefined) throw new LoadError(`${target.name} failed under ${name}: ${problem}`);
       return report;

@@ -43,7 +43,10 @@ async function runLoad(options: LoadOptions): Promise<LoadReport> {
       at = performance.now();
     }
   }
-  await Promise.all(connectionsTo(url, connections).map(runConnection));
+  const urls = options.secondUrl === undefined ? [url] : [url, options.secondUrl];
+  await Promise.all(
+    urls.flatMap((each) => connectionsTo(each, connections / urls.length)).map(runConnection),
+  );
   return {
     elapsedMs: performance.now() - startedAt,
     latenciesMs: Float64Array.from(latenciesMs),

@@ -5,6 +5,8 @@ import type { CheckedRequest } from './check-response.js';
 
 export interface LoadOptions {
   readonly url: string;
+  /** A second server, which gets half of the connections. */
+  readonly secondUrl?: string | undefined;
   readonly requests: readonly CheckedRequest[];
   /** Each has one request in flight. */
   readonly connections: number;

@@ -12,7 +12,7 @@ import { createNodeReader, startLoadedCluster, startOrderGateway } from './gatew
 import { startPeers } from './postgres.js';
 import { formatFailures, renderRounds } from './report.js';
 import { generateRequests } from './requests.js';
-import { type OrderSystem, type Round, measureRound, runClients } from './rounds.js';
+import { addServer, type OrderSystem, type Round, measureRound, runClients } from './rounds.js';
 
 /*
  * `npm run bench -- --orders`: custom code under contention. The workload is derived from TPC Benchmark C of the Transaction Processing
@@ -54,24 +54,24 @@ async function compareWithPeers(plan: ComparePlan, options: ClusterOptions, outp
   const { terminal, signal } = output;
   const peers = await terminal.showProgress('Loading PostgreSQL', startPeers(options));
   const cluster = await terminal.showProgress('Loading one node', startLoadedCluster(1, options));
-  const gateway = await startOrderGateway(
-    { ...options, cluster },
-    { requests: generateRequests(), ledger: createLedger() },
-  );
+  const traffic = { requests: generateRequests(), ledger: createLedger() };
+  const gateway = await startOrderGateway({ ...options, cluster }, traffic);
+  const twoGateways = addServer(gateway, await startOrderGateway({ ...options, cluster }, traffic));
 
   async function run(system: OrderSystem, load: { clientCount: number; durationMs: number }): Promise<Round> {
     const ending = new AbortController();
     const pause = delay(load.durationMs, null, { signal }).finally(() => ending.abort());
     const [round] = await Promise.all([measureRound(system, { ...load, until: ending.signal }), pause]);
-    if (system === gateway) assertNoFailure(round.failures);
+    if (system.ledger === traffic.ledger) assertNoFailure(round.failures);
     return round;
   }
 
   async function warmUp(): Promise<void> {
-    await run(gateway, { clientCount: warmUpClientCount, durationMs: plan.warmUpMs });
-    // The peers are one process, which gets the same time.
-    const durationMs = plan.warmUpMs / peers.systems.length;
-    for (const peer of peers.systems) await run(peer, { clientCount: warmUpClientCount, durationMs });
+    // The peers share their processes, which get the same time as the gateways.
+    const load = { clientCount: 2 * warmUpClientCount, durationMs: plan.warmUpMs };
+    await run(twoGateways, load);
+    for (const peer of peers.systems)
+      await run(peer, { ...load, durationMs: plan.warmUpMs / peers.systems.length });
   }
 
   const rounds: Round[] = [];
@@ -83,7 +83,7 @@ async function compareWithPeers(plan: ComparePlan, options: ClusterOptions, outp
   }
 
   await terminal.showProgress('Warming up', warmUp());
-  const systems = [gateway, ...peers.systems];
+  const systems = [gateway, twoGateways, ...peers.systems];
   for (let round = 1; round <= plan.rounds; round += 1) {
     const ordered = round % 2 === 1 ? systems : systems.toReversed();
     await terminal.showProgress(`Round ${round} of ${plan.rounds}`, runEach(ordered));

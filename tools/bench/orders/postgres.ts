@@ -12,7 +12,7 @@ import { findPostgres } from '../pages/peer/programs.js';
 import { type Ledger, type TableReader, createLedger } from './conditions.js';
 import { generateTables } from './dataset.js';
 import { generateRequests } from './requests.js';
-import type { OrderSystem } from './rounds.js';
+import { addServer, type OrderSystem } from './rounds.js';
 import { printTables, readSpaces } from './spaces.js';
 
 interface Peers {
@@ -31,7 +31,7 @@ const settings = [
 ];
 const probe = { body: '{"query":"{ __typename }"}', expected: '{"data":{"__typename":"Query"}}' };
 
-/** Starts an empty PostgreSQL, and a server in front of it. `script` is below `dist/tools/bench`. */
+/** Starts an empty PostgreSQL, and two servers in front of it. `script` is below `dist/tools/bench`. */
 export async function startPostgresPeer(script: string, options: ClusterOptions) {
   const { releases } = options;
   const postgres = await startPostgres(await findPostgres(process.env), { releases, settings });
@@ -51,22 +51,29 @@ export async function startPostgresPeer(script: string, options: ClusterOptions)
   await client.query(`alter user postgres password '${password}'`);
   // Over TCP, as a gateway reaches its nodes.
   const databaseUrl = `postgres://postgres:${password}@127.0.0.1:${postgres.port}/postgres`;
-  return { client, databasePid: postgres.pid, ...(await startServer(script, databaseUrl, options)) };
+  const first = await startServer(script, databaseUrl, options);
+  const second = await startServer(script, databaseUrl, options);
+  return { client, databasePid: postgres.pid, ...first, second };
 }
 
-/** Starts one PostgreSQL with the first rows, and one server for both kinds of isolation. */
+/** Starts one PostgreSQL with the first rows, and its servers for both kinds of isolation. */
 export async function startPeers(options: ClusterOptions): Promise<Peers> {
-  const { client, ...server } = await startPostgresPeer('orders/peer/server.js', options);
+  const { client, second, ...server } = await startPostgresPeer('orders/peer/server.js', options);
   await loadTables(client);
 
   const ledger = createLedger();
-  const systems = ['serializable', 'row locks'].map((isolation) => ({
+  const createSystem = (isolation: string): OrderSystem => ({
     ...server,
     name: `PostgreSQL, ${isolation}`,
     headers: { 'x-isolation': isolation },
     requests: generateRequests(),
     ledger,
-  }));
+  });
+  const systems = [
+    createSystem('serializable'),
+    createSystem('row locks'),
+    addServer(createSystem('row locks'), second),
+  ];
   const readTable: TableReader = async (table, columns) =>
     (await client.query(`select ${columns.join()} from ${table}`)).rows;
   return { systems, ledger, readTable };
@@ -101,7 +108,7 @@ async function startServer(
       DATABASE_URL: databaseUrl,
       PORT: String(port),
     },
-    logPath: join(directory, 'peer.log'),
+    logPath: join(directory, `peer-${port}.log`),
   };
   const server = await startNode(command, await findParentDeathWrapper());
   releases.push(async () => {

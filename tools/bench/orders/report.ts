@@ -4,7 +4,7 @@ import { percentile } from '../../testkit/percentile.js';
 import { gatewayName } from '../harness/bench-targets.js';
 import { format } from '../harness/format-results.js';
 import { geometricMean, median } from '../harness/results.js';
-import type { Round } from './rounds.js';
+import { type Round, twoServersSuffix } from './rounds.js';
 
 /** Returns a string such as `2 CONFLICT`, or `0`. */
 export function formatFailures(failures: readonly string[]): string {
@@ -40,10 +40,11 @@ export function renderRounds(rounds: readonly Round[]): string {
   }
 
   const lines = ['', ...alignColumns(table), ''];
-  const gatewayRate = computeMeanRate(rounds.filter(({ system }) => system === gatewayName));
   for (const [system, own] of groupBySystem(rounds)) {
-    const ratio = gatewayRate / computeMeanRate(own);
-    if (system !== gatewayName) lines.push(`Geometric mean: ${ratio.toFixed(2)} times ${system}`);
+    if (system.startsWith(gatewayName)) continue;
+    const rival = system.endsWith(twoServersSuffix) ? gatewayName + twoServersSuffix : gatewayName;
+    const ratio = computeMeanRate(rounds.filter((round) => round.system === rival)) / computeMeanRate(own);
+    lines.push(`Geometric mean: ${ratio.toFixed(2)} times ${system}`);
   }
   return lines.join('\n');
 }

@@ -11,6 +11,7 @@ export interface OrderSystem {
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly serverPid: number;
+  readonly second?: Pick<OrderSystem, 'url' | 'serverPid'>;
   readonly databasePid: number;
   readonly requests: Iterator<OrderRequest, never>;
   /** Systems with the same database share their ledger. */
@@ -64,8 +65,9 @@ async function send(
 /** Each client keeps its connection, sends its next request as soon as it has a response, and never retries. */
 export async function runClients(system: OrderSystem, { clientCount, until }: Load): Promise<Responses> {
   const responses: Responses = { latenciesMs: [], failures: [] };
-  async function runClient(): Promise<void> {
-    const client = new GraphQLClient(system.url);
+  async function runClient(number: number): Promise<void> {
+    const { url } = number % 2 === 0 ? (system.second ?? system) : system;
+    const client = new GraphQLClient(url);
     while (!until.aborted) {
       const sentAt = performance.now();
       const failure = await send(client, system, system.requests.next().value);
@@ -77,13 +79,32 @@ export async function runClients(system: OrderSystem, { clientCount, until }: Lo
   return responses;
 }
 
+async function sumCpuMs(pids: readonly number[]): Promise<number> {
+  const usages = await Promise.all(pids.map((pid) => readUsage(pid)));
+  return usages.reduce((sum, { cpuMs }) => sum + cpuMs, 0);
+}
+
+export const twoServersSuffix = ', two servers';
+
+/** Returns a system in which a second server has half of the clients. */
+export const addServer = (
+  system: OrderSystem,
+  second: Pick<OrderSystem, 'url' | 'serverPid'>,
+): OrderSystem => ({
+  ...system,
+  name: system.name + twoServersSuffix,
+  second,
+});
+
 export async function measureRound(system: OrderSystem, load: Load): Promise<Round> {
-  const readUsages = () => Promise.all([readUsage(system.serverPid), readUsage(system.databasePid)]);
-  const [serverBefore, databaseBefore] = await readUsages();
+  const serverPids =
+    system.second === undefined ? [system.serverPid] : [system.serverPid, system.second.serverPid];
+  const readCpuTimes = () => Promise.all([sumCpuMs(serverPids), sumCpuMs([system.databasePid])]);
+  const [serverBefore, databaseBefore] = await readCpuTimes();
   const startedAt = performance.now();
   const responses = await runClients(system, load);
   const elapsedMs = performance.now() - startedAt;
-  const [server, database] = await readUsages();
+  const [server, database] = await readCpuTimes();
 
   const count = responses.latenciesMs.length;
   return {
@@ -91,7 +112,7 @@ export async function measureRound(system: OrderSystem, load: Load): Promise<Rou
     system: system.name,
     clientCount: load.clientCount,
     perSecond: (1_000 * count) / elapsedMs,
-    serverCpuMs: (server.cpuMs - serverBefore.cpuMs) / count,
-    databaseCpuMs: (database.cpuMs - databaseBefore.cpuMs) / count,
+    serverCpuMs: (server - serverBefore) / count,
+    databaseCpuMs: (database - databaseBefore) / count,
   };
 }

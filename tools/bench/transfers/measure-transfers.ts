@@ -12,19 +12,27 @@ import {
 } from '../harness/bench-targets.js';
 import { type ComparePlan, type Output, compare } from '../harness/compare.js';
 import { format, formatRatio } from '../harness/format-results.js';
-import { type Results, summarize } from '../harness/results.js';
+import { type Measurement, type Results, summarize } from '../harness/results.js';
 import { type Workload, many } from '../harness/workloads.js';
 import { startPostgresPeer } from '../orders/postgres.js';
+import { twoServersSuffix } from '../orders/rounds.js';
 
-/* `npm run bench -- --transfers`: money moves between two accounts, on one node and on one PostgreSQL with row locks. */
+/*
+ * `npm run bench -- --transfers`: money moves between two accounts, on one node and on one PostgreSQL with row locks. Each has one
+ * server in front of it, and then two.
+ */
 
 const accountCount = 20_000;
 /** No account can run out of money during a run. */
 const firstBalance = 1_000_000_000;
 const clientCount = 64;
 const requestCount = 10_000;
-/** With 1.5, the first account is in more than half of all transfers. */
-const zipfExponents = { 'even accounts': 0, 'hot accounts': 1.5 };
+/** With the exponent 1.5, the first account is in more than half of all transfers. */
+const spreads = {
+  'even accounts': { exponent: 0, count: accountCount },
+  'hot accounts': { exponent: 1.5, count: accountCount },
+  'four accounts': { exponent: 0, count: 4 },
+};
 const mutations = { code: 'transferInCode', increments: 'transferByIncrements' };
 const peerName = 'PostgreSQL';
 
@@ -60,6 +68,7 @@ const createAccounts = `
 
 interface Bank {
   readonly server: Omit<BenchTarget, 'run'>;
+  readonly secondUrl: string;
   readonly sumBalances: () => Promise<number>;
 }
 
@@ -74,14 +83,25 @@ export async function measureTransfers(
   const banks = [await terminal.showProgress('Loading one node', startOwnBank(options)), peer];
 
   const load = await startLoadProcess(options.releases);
-  const targets = banks.map(({ server }) => createTarget(server, load, clientCount));
+  const servers = banks.flatMap(({ server, secondUrl }) => [
+    server,
+    { ...server, name: server.name + twoServersSuffix, secondUrl },
+  ]);
+  const targets = servers.map((server) => createTarget(server, load, clientCount));
   const measurements = await compare(targets, { ...plan, workloads: listWorkloads() }, output);
 
   for (const { server, sumBalances } of banks) {
     const surplus = (await sumBalances()) - accountCount * firstBalance;
     if (surplus !== 0) throw new LoadError(`the balances of ${server.name} have changed by ${surplus}`);
   }
-  return render(summarize(measurements, peerName));
+  const hasTwo = ({ target }: Measurement) => target.endsWith(twoServersSuffix);
+  return render([
+    ...summarize(
+      measurements.filter((each) => !hasTwo(each)),
+      peerName,
+    ),
+    ...summarize(measurements.filter(hasTwo), peerName + twoServersSuffix),
+  ]);
 }
 
 async function startOwnBank({ tarantool, directory, releases }: ClusterOptions): Promise<Bank> {
@@ -96,25 +116,26 @@ async function startOwnBank({ tarantool, directory, releases }: ClusterOptions):
   const sum = 'return box.space.accounts:pairs():map(function(row) return row.balance end):sum()';
   return {
     server: await startGateway({ cluster, directory, releases }),
+    secondUrl: (await startGateway({ cluster, directory, releases })).url,
     sumBalances: async () => Number(await cluster.evaluate(sum)),
   };
 }
 
 async function startPeerBank(options: ClusterOptions): Promise<Bank> {
-  const { client, url, serverPid } = await startPostgresPeer('transfers/peer-server.js', options);
+  const { client, url, serverPid, second } = await startPostgresPeer('transfers/peer-server.js', options);
   await client.query(createAccounts);
 
   async function sumBalances(): Promise<number> {
     const { rows } = await client.query<{ sum: string }>('select sum(balance) from accounts');
     return Number(rows[0]?.sum);
   }
-  return { server: { name: peerName, url, pid: serverPid }, sumBalances };
+  return { server: { name: peerName, url, pid: serverPid }, secondUrl: second.url, sumBalances };
 }
 
 function listWorkloads(): readonly Workload[] {
   return Object.entries(mutations).flatMap(([style, mutation]) =>
-    Object.entries(zipfExponents).map(([spread, exponent]) => {
-      const drawAccount = createZipfDraw(exponent);
+    Object.entries(spreads).map(([spread, distribution]) => {
+      const drawAccount = createZipfDraw(distribution);
       return {
         name: `${style}, ${spread}`,
         requests: many(() => drawRequest(mutation, drawAccount), requestCount),
@@ -132,10 +153,16 @@ function drawRequest(mutation: string, drawAccount: () => number) {
 }
 
 /** Returns a function that draws the id of an account. The weight of an id is `id ** -exponent`. */
-function createZipfDraw(exponent: number): () => number {
+function createZipfDraw({
+  exponent,
+  count,
+}: {
+  readonly exponent: number;
+  readonly count: number;
+}): () => number {
   const random = new SeededRandom(1);
   let totalWeight = 0;
-  const runningTotals = Array.from({ length: accountCount }, (_, index) => {
+  const runningTotals = Array.from({ length: count }, (_, index) => {
     totalWeight += (index + 1) ** -exponent;
     return totalWeight;
   });
@@ -148,7 +175,7 @@ function createZipfDraw(exponent: number): () => number {
 function render(results: readonly Results[]): string {
   const table = [['', 'server', 'transfers/s', `x ${peerName}`, 'p50 ms', 'p99 ms']];
   for (const { workload, target, perSecond, ratio, p50Ms, p99Ms } of results) {
-    const relative = target === gatewayName ? formatRatio(ratio) : '';
+    const relative = target.startsWith(gatewayName) ? formatRatio(ratio) : '';
     table.push([workload, target, format(perSecond), relative, format(p50Ms), format(p99Ms)]);
   }
   return ['', ...alignColumns(table), '', 'The sum of the balances is unchanged in both databases.'].join(
