@@ -13,6 +13,8 @@ import type { Configuration } from '../config/configuration.js';
 import { readConfiguredPassword } from '../config/login.js';
 import { readPasswordFile } from '../config/setting-files.js';
 import { findOtherProjectWarnings } from '../local/locks.js';
+import { describeTooOldNodes } from '../replicaset/view.js';
+import { listAllNodes } from '../shards/observed-shards.js';
 import type { CommandArguments } from './command-arguments.js';
 import { readCommandConfiguration } from './command-configuration.js';
 import { defaultOperatorUser } from './command.js';
@@ -52,6 +54,8 @@ export async function runOnCluster(
   return connection.runConnected(async () => {
     try {
       await connection.waitUntil(hasPolledAllNodes, { timeoutMs: firstPollsTimeoutMs, signal });
+      const tooOld = describeTooOldNodes(listAllNodes(connection.shards));
+      if (tooOld.length > 0) throw new OperatorError('The nodes are too old for this command', tooOld);
       return await command({ connection, terminal });
     } catch (cause) {
       if (!signal.aborted) throw cause;

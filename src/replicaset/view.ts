@@ -10,6 +10,7 @@ import type {
   NodeClocks,
   NodeStatus,
 } from '../tarantool/node-status.js';
+import { describeTooOld } from '../tarantool/protocol-version.js';
 
 /** A node of the replica set. */
 export interface ReplicaSetMember {
@@ -126,9 +127,17 @@ export function findArchiveStatus({
   return nodes.find(({ name }) => name === leader)?.status?.archive ?? null;
 }
 
+const isTooOld = ({ name, problem }: NodeView): boolean => problem === describeTooOld(name);
+
+/** Returns a message for each node that counts as unreachable because its protocol is below the minimum. */
+export const describeTooOldNodes = (nodes: readonly NodeView[]): readonly string[] =>
+  nodes.filter(isTooOld).map(({ name }) => describeTooOld(name));
+
 /** Tells an operator why a node that is not reachable cannot be used. */
-export const describeUnreachable = ({ refusesPassword }: NodeView): string =>
-  refusesPassword === true ? 'password refused' : 'unreachable';
+export function describeUnreachable(node: NodeView): string {
+  if (isTooOld(node)) return 'too old';
+  return node.refusesPassword === true ? 'password refused' : 'unreachable';
+}
 
 /** Tells an operator why no write is possible. Returns null while there is a writable leader. */
 export function explainNotWritable({
@@ -151,6 +160,9 @@ function describeReachability(nodes: readonly NodeView[]): string {
   const voters = nodes.filter(isVoter);
   const reachableVoters = voters.filter((node) => node.reach === 'reachable');
   const summary = `${reachableVoters.length} of ${voters.length} nodes answer`;
+
+  const [tooOld] = describeTooOldNodes(nodes);
+  if (tooOld !== undefined) return `${summary} (${tooOld})`;
 
   const refusingNames = nodes.filter((node) => node.refusesPassword).map(({ name }) => name);
   if (refusingNames.length === 0) return summary;

@@ -23,6 +23,7 @@ import { type Stage, startStage } from './stage.js';
 /** What the last release had only as a deprecated name, and the changelog lists as removed. */
 const removedNames = [
   /^ReplicationStream\.(lag|idle) was removed\.$/,
+  /^route (PUT|DELETE) \/graphql\/stream$/,
   /^check --json \.(well|problems|findings\[\]\.mend)$/,
   /^(setting|default of) (PAGES|WORKERS|DANGEROUSLY_SERVE_EVERYBODY_WITHOUT_IDENTITY)\b/,
   /^metric employee_gateway_(node_leads|replication_follows|requests_under_way|requests_total\{ending\})/,

@@ -100,6 +100,10 @@ test('not after `singular` was changed, nor with the sequence of version 0.3.0',
   await evaluateInTransaction(
     `box.space._schema:delete('movies_sequence')
      box.space._schema:delete('employees_sequence')
+     box.space._schema:delete('records_owns_movies')
+     box.space._schema:delete('records_owns_employees')
+     box.space._schema:delete('records_upgrades')
+     box.space._schema:replace({'employees_sample'})
      box.sequence.movie_ids:drop()
      box.sequence.employee_ids:drop()
      box.schema.sequence.create('movy_ids', {max = 2 ^ 53 - 1}):set(300)

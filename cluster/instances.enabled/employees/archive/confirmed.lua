@@ -8,10 +8,9 @@ local confirmed = {}
 
 -- The group of rows that are not replicated, such as the votes of a node.
 local LOCAL_GROUP = 1
--- The keys in the body of a decision: the node whose transactions it concerns, a position in its log, and the term of a new leader.
+-- The keys in the body of a decision: the node whose transactions it concerns, and a position in its log.
 local OWNER_KEY = box.iproto.key.REPLICA_ID
 local LSN_KEY = box.iproto.key.LSN
-local TERM_KEY = box.iproto.key.TERM
 
 local IS_STATEMENT = {INSERT = true, REPLACE = true, UPDATE = true, DELETE = true, UPSERT = true}
 -- Changes of all other system spaces are synchronous: replicaset/health/synchronous_schema.lua.
@@ -21,11 +20,9 @@ local IS_ASYNCHRONOUS_SYSTEM_SPACE = {_cluster = true, _sequence_data = true}
 ---@field rows table[] Its statements, as xlog.pairs() returns them.
 ---@field owner integer The id of the node that has run it.
 ---@field lsn integer The position of its last row in the log of that node.
----@field term integer? The term of its leader. Nil if that leader was elected before these logs begin.
 
 ---@class Queue
 ---@field waiting LoggedTransaction[] Oldest first.
----@field term integer?
 ---@field last_lsns table<integer, integer> The position of the last row that was read, by the id of its node.
 ---@field commit fun(transaction: LoggedTransaction)
 
@@ -93,7 +90,6 @@ local function change_leader(queue, decision)
     end
     commit_first(queue, asynchronous_count)
     queue.waiting = {}
-    queue.term = decision[TERM_KEY]
 end
 
 -- By the type of the entry.
@@ -132,7 +128,7 @@ local function read_log(queue, path)
         local is_last_row = header.commit or header.tsn == nil
         if is_last_row and #rows > 0 then
             local last_header = rows[#rows].HEADER
-            table.insert(queue.waiting, {rows = rows, owner = last_header.replica_id, lsn = last_header.lsn, term = queue.term})
+            table.insert(queue.waiting, {rows = rows, owner = last_header.replica_id, lsn = last_header.lsn})
             rows = {}
         end
     end

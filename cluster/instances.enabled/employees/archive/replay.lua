@@ -12,7 +12,6 @@ local json = require('json')
 local scratch = require('backup.scratch')
 local statements = require('archive.statements')
 local timeline = require('archive.timeline')
-local word_indexes = require('records.catalog.word_indexes')
 
 ---@class Stop Where the replay ends. Without a field, it ends with the log. Times are microseconds since 1970.
 ---@field time integer? After the last transaction that ran at this time or earlier.
@@ -47,7 +46,6 @@ local function apply(progress, transaction, date)
     progress.count = progress.count + 1
     progress.time = date.at or progress.time
     progress.declaration = date.declaration or progress.declaration
-    progress.term = transaction.term or progress.term
     if progress.count % PROGRESS_INTERVAL == 0 then
         print_progress(progress)
     end
@@ -116,15 +114,6 @@ local function apply_logs(request, progress, times)
     return has_met_stop
 end
 
--- The full-text indexes count as valid only in the term that `_schema` records for them. This process has a term of its own.
-local function carry_over_word_indexes(last_term)
-    if word_indexes.stored_term() == last_term then
-        box.space._schema:replace({word_indexes.TERM, box.info.synchro.queue.term})
-    else
-        box.space._schema:delete(word_indexes.TERM)
-    end
-end
-
 -- Lists all buckets that this shard knows, as {id, status, generation, destination}. vshard raises the generation with each attempt to move
 -- a bucket.
 local function list_bucket_copies()
@@ -144,7 +133,7 @@ end
 
 local function replay(request)
     scratch.load(request.memory)
-    local progress = {count = 0, logs = 0, term = box.info.synchro.queue.term}
+    local progress = {count = 0, logs = 0}
     box.ctl.promote()
     -- Nothing else runs in this process, so a long time without a yield is no error.
     fiber.set_max_slice(math.huge)
@@ -152,7 +141,6 @@ local function replay(request)
     local times = request.stop.time and timeline.new(request.stop.time)
     local has_met_stop = apply_logs(request, progress, times)
     statements.commit()
-    carry_over_word_indexes(progress.term)
     box.snapshot()
     return {
         hasMetStop = has_met_stop,

@@ -15,7 +15,7 @@ end
 
 local function settle(request)
     scratch.load(request.memory)
-    scratch.become_writable()
+    box.ctl.promote()
     set_status(request.activate, 'active')
     -- vshard removes the rows of these buckets when the restored nodes run. Reads never see them.
     set_status(request.discard, 'garbage')

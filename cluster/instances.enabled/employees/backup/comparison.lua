@@ -164,7 +164,7 @@ local function load_declaration(backup_declaration)
     spaces.configure(parsed, {})
 end
 
--- Plans the change from the declaration of the backup to the new declaration. A backup from before version 0.5.0 has no declaration.
+-- Plans the change from the declaration of the backup to the new declaration. A backup can lack its declaration.
 local function plan_release(backup_declaration, new_declaration)
     load_declaration(backup_declaration)
     local plan = try_plan(new_declaration)

@@ -6,7 +6,6 @@ local catalog = require('records.catalog.catalog')
 local declaration = require('records.declaration.declaration')
 local entries = require('records.declaration.entries')
 local layout = require('records.catalog.layout')
-local names = require('records.declaration.names')
 local ownership = require('records.catalog.ownership')
 local stored = require('records.releases.stored')
 
@@ -32,7 +31,7 @@ end
 
 -- Returns a list of the declarations that were in use when the backup was made. A backup from the middle of a release stores several
 -- declarations. If one of `likely_hashes` is stored, the list has only the declaration of the first such hash. Otherwise it has all
--- stored declarations, the newest last. The list is empty for a backup from before version 0.5.0.
+-- stored declarations, the newest last. The list is empty if the backup stores none.
 ---@param likely_hashes string[]
 ---@return DeclaredFile[]
 function declarations.find_in_use(likely_hashes)
@@ -86,15 +85,12 @@ local function add_declared(shown, given)
     end
 end
 
--- Adds all stored spaces of this project to `shown`. Versions that stored no declaration could not hide or rename anything, so the
--- formats tell what they showed.
+-- Adds all stored spaces of this project to `shown`. Data without a stored declaration has nothing hidden or renamed, so its
+-- formats tell what clients saw.
 ---@param shown table<string, ShownSpace>
 local function add_stored(shown)
     for _, row in box.space._space:pairs(box.schema.SYSTEM_ID_MAX, {iterator = 'GT'}) do
-        -- A space that a version up to 0.3.0 has created is recognized by its sequence. The sequence is named after the singular of
-        -- the space's name, which old_singular() derives as those versions did.
-        local belongs_to_other_program = ownership.is_existing({name = row.name, singular = names.old_singular(row.name)})
-        if not belongs_to_other_program then
+        if ownership.is_claimed(row.name) then
             local fields = {}
             for number, entry in ipairs(row.format) do
                 local is_bucket_field = entry.sharding ~= nil

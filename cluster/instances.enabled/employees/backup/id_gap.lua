@@ -58,7 +58,7 @@ local function find_highest_id(stored_name)
 end
 
 -- Creates the sequence of a space and its entry in `_schema`, if the backup lacks that entry. Without a sequence to advance, a space
--- that was declared after the backup would begin with the id 1 again. Data of versions up to 0.3.0 has no entries at all.
+-- that was declared after the backup would begin with the id 1 again.
 local function ensure_entry(space)
     if box.space._schema:get(space.name .. ENTRY_SUFFIX) ~= nil then
         return

@@ -4,7 +4,6 @@ local archive_mark = require('records.storage.archive_mark')
 local context = require('tarantool2.context')
 local credentials = require('tarantool2.credentials')
 local entries = require('records.declaration.entries')
-local scratch = require('backup.scratch')
 local task_pause = require('records.tasks.pause')
 local uuid = require('uuid')
 
@@ -124,7 +123,7 @@ function new_replica_set.begin(target)
 
     return function()
         if IS_TARANTOOL_3 then
-            scratch.become_writable()
+            box.ctl.promote()
             box.space._schema:replace({'replicaset_name', target.name})
             box.space._schema:replace({archive_mark.ORIGIN_KEY, target.origin})
         end

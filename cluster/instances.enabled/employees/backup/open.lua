@@ -6,11 +6,14 @@ local fio = require('fio')
 package.path = fio.dirname(fio.dirname(arg[0])) .. '/?.lua;' .. package.path
 
 local comparison = require('backup.comparison')
+local declaration = require('records.declaration.declaration')
 local declarations = require('backup.declarations')
 local id_gap = require('backup.id_gap')
 local json = require('json')
+local layout = require('records.catalog.layout')
 local new_replica_set = require('backup.new_replica_set')
 local ownership = require('records.catalog.ownership')
+local ownership_upgrade = require('records.upgrades.1_ownership')
 local rebuild_copy = require('records.rebuild.copy')
 local scratch = require('backup.scratch')
 local vshard = require('records.catalog.vshard')
@@ -70,17 +73,20 @@ local function count_rows(backup_declarations, shard_index)
     return rows
 end
 
--- Compares the data with the declaration of the target, converts it for the new replica set, and writes a new snapshot.
+-- Converts the data for the new replica set, compares it with the declaration of the target, and writes a new snapshot.
 local function restore(request, backup_declarations, complete_conversion)
     local target = request.target
     if target.sharding ~= nil then
         -- This process runs no vshard, so the catalog must be told that the data is that of a shard.
         vshard.assume(target.sharding.bucketCount, target.sharding.index)
     end
+    complete_conversion()
+    -- The other upgrades of the stored data can wait for the first leader.
+    ownership_upgrade.claim_spaces((declaration.parse(target.spaces, layout.has_text_times())))
+
     local file = {spaces = target.spaces, access = target.access, removed_spaces = target.removedSpaces}
     local differences, layouts = comparison.compare(backup_declarations, file)
 
-    complete_conversion()
     -- The new replica set has other election terms, so its leader could not tell whether the copy has all writes.
     rebuild_copy.drop()
     -- Skips the ids that the original cluster may have generated after the backup.

@@ -1,6 +1,5 @@
 -- Loads the data files in the working directory, for a script that works on a scratch copy of a backup or an archive.
 local json = require('json')
-local word_indexes = require('records.catalog.word_indexes')
 
 local scratch = {}
 
@@ -19,16 +18,6 @@ function scratch.load(memory)
         feedback_enabled = false,
         log_level = LOG_LEVEL_ERROR,
     })
-end
-
--- Promotes this process, which begins a new term. The full-text indexes count as valid only in the term that `_schema` records for
--- them. If they were valid before the promotion, the new term is recorded, so that they need not be built again.
-function scratch.become_writable()
-    local are_word_indexes_valid = word_indexes.stored_term() == box.info.synchro.queue.term
-    box.ctl.promote()
-    if are_word_indexes_valid then
-        box.space._schema:replace({word_indexes.TERM, box.info.synchro.queue.term})
-    end
 end
 
 -- Calls `main` with the JSON of the standard input, prints its result as one line of JSON, and exits. After an error, exits with 1.

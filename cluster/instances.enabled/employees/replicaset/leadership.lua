@@ -191,8 +191,7 @@ end
 function leadership.is_latest_or_predecessor(stored_term)
     -- A term whose election has failed has no writes.
     local last_led_term, previous_led_term = leadership.led_terms()
-    -- A new leader that has not stored its term yet knows that it does the work. A follower cannot know that, because the leader may
-    -- run an older version.
+    -- A new leader that has not stored its term yet knows that it does the work. A follower cannot know that.
     return stored_term == last_led_term or (stored_term == previous_led_term and not box.info.ro)
 end
 

@@ -17,7 +17,6 @@ import { expectExactIndex, fields, pageOf, searchOf, waitForIndex } from './arti
 const rowCount = 13_000;
 
 let search: readonly string[] | undefined;
-/** Without the other settings, which version 0.4.0 lacks. */
 const adjust: Adjust = (config) => {
   Object(config['roles_cfg'])['roles.records'] = { spaces: { articles: { fields, search } } };
 };

@@ -25,7 +25,7 @@ async function nextVersion(): Promise<string> {
   const folder = join(cluster().directory, 'next-version');
   await cp(bundledApplicationDir, folder, { recursive: true });
   const migration = join(packageRoot, 'examples/migrations');
-  await cp(migration, join(folder, 'records/migrations'), { recursive: true });
+  await cp(migration, join(folder, 'migrations'), { recursive: true });
   return folder;
 }
 
@@ -116,4 +116,18 @@ test('a migration runs once, and a row that an old gateway changes keeps the new
     return {employees:get(1).department, employees:get(2).department == nil and 'none'}
   `;
   expect(await cluster().evaluate(next, departments)).toEqual(['Board', 'none']);
+});
+
+test('the migrations are refused while the former folder has a file, which would never run', async () => {
+  const folder = join(cluster().directory, 'former-folder');
+  await cp(join(bundledApplicationDir, 'records/schema'), join(folder, 'records/schema'), {
+    recursive: true,
+  });
+  await cp(join(packageRoot, 'examples/migrations'), join(folder, 'records/migrations'), { recursive: true });
+  const loading = cluster().evaluate(
+    await cluster().waitForLeader(),
+    'dofile(...)',
+    join(folder, 'records/schema/migrations.lua'),
+  );
+  await expect(loading).rejects.toThrow('records/migrations is no longer read: move its files to');
 });

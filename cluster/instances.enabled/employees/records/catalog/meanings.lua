@@ -160,7 +160,7 @@ local function place_spaces(declaration, can_differ)
         local stored_name = find_stored_name(declared)
         if box.space[stored_name] ~= nil and can_differ[declared.name] then
             local space = {declared = declared, stored_name = stored_name, format = box.space[stored_name]:format()}
-            space.is_existing = ownership.is_existing({name = stored_name, existing = declared.existing, singular = declared.singular})
+            space.is_existing = ownership.is_existing({name = stored_name, existing = declared.existing})
             space.lists = find_lists(space, declaration)
             placed[stored_name] = space
         end

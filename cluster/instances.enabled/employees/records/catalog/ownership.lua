@@ -1,12 +1,11 @@
 -- Tells the spaces and sequences of this project from those of other programs, which are never altered.
 local leadership = require('replicaset.leadership')
-local names = require('records.declaration.names')
 
 local ownership = {}
 
 -- Lower ids belong to system spaces.
 local FIRST_USER_SPACE = 512
--- Of every sequence that any version has created.
+-- Of every sequence that this project creates.
 local SEQUENCE_MAX = 2 ^ 53 - 1
 -- Of a key in _schema.
 local CLAIM_PREFIX = 'records_owns_'
@@ -19,13 +18,11 @@ function ownership.is_own_sequence(sequence)
     return sequence.name:match('_ids$') ~= nil and sequence.max == SEQUENCE_MAX
 end
 
--- The name of the sequence that a version up to 0.3.0 has created for a declared space, or nil.
+-- The name of the sequence of this project that is named after the singular of a space, or nil.
 function ownership.sequence_of(space)
-    for _, singular in ipairs({space.singular, names.old_singular(space.name)}) do
-        local sequence = box.sequence[singular .. '_ids']
-        if sequence ~= nil and ownership.is_own_sequence(sequence) then
-            return sequence.name
-        end
+    local sequence = box.sequence[space.singular .. '_ids']
+    if sequence ~= nil and ownership.is_own_sequence(sequence) then
+        return sequence.name
     end
     return nil
 end
@@ -48,12 +45,6 @@ function ownership.disclaim(name)
     box.space._schema:delete(CLAIM_PREFIX .. name)
 end
 
--- Older versions claim nothing, but leave a sequence or an entry in _schema.
-local function has_older_marks(space)
-    local marks = box.space._schema
-    return marks:get(space.name .. '_sequence') ~= nil or marks:get(space.name .. '_sample') ~= nil or ownership.sequence_of(space) ~= nil
-end
-
 -- True if another program owns a declared space. `existing: false` hands one over, unless it is in vinyl.
 function ownership.is_existing(space)
     local found = box.space[space.name]
@@ -62,7 +53,7 @@ function ownership.is_existing(space)
     elseif space.existing ~= nil then
         return space.existing
     end
-    return found ~= nil and not ownership.is_claimed(space.name) and not has_older_marks(space)
+    return found ~= nil and not ownership.is_claimed(space.name)
 end
 
 -- Iterates over the spaces of Tarantool, besides those that precede the space of the outcomes.

@@ -3,15 +3,12 @@
 -- harmless. A row whose words are not indexed yet has one entry with the word PENDING, which makes it a candidate of every search.
 -- A row that can have entries of unknown former words has one entry with the word STALE, which no search reads.
 --
--- Every leader keeps all stored word indexes current (storage/word_entries.lua), whatever its config.yaml says. A leader of an older
--- version does not. So each leader that keeps them current stores its election term. If a term has had a leader, but was not stored,
--- the indexes may have missed writes, and are invalid.
+-- Every leader keeps all stored word indexes current (storage/word_entries.lua), whatever its config.yaml says.
 local binding = require('records.catalog.binding')
 local digest = require('digest')
 local fun = require('fun')
 local indexes = require('records.catalog.indexes')
 local json = require('json')
-local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
 local space_identity = require('records.catalog.space_identity')
 
@@ -40,8 +37,6 @@ local space_identity = require('records.catalog.space_identity')
 local word_indexes = {
     -- The beginning of the name of each word index.
     PREFIX = 'records.words.',
-    -- The key in `_schema` for the term of the last leader that has kept the indexes current.
-    TERM = 'records_words_term',
     -- The word that marks a row as not indexed yet. Such an entry can have one more field, with the former text of its row.
     PENDING = '',
     -- The word that marks a row whose former text was lost. It sorts before all real words. Such an entry has one more field, which
@@ -192,21 +187,14 @@ function word_indexes.all()
     return cached_indexes
 end
 
--- Returns the term of the last leader that has kept the indexes current, or nil.
-function word_indexes.stored_term()
-    local row = box.space._schema:get(word_indexes.TERM)
-    return row and row[2]
-end
-
--- False if a leader may have written rows without keeping the indexes current.
-function word_indexes.are_valid()
-    local stored_term = word_indexes.stored_term()
-    return stored_term ~= nil and leadership.is_latest_or_predecessor(stored_term)
-end
-
 -- True if all rows that are older than the index have been indexed. `_schema` then has a row with the name of the index.
 function word_indexes.is_complete(name)
     return box.space._schema:get(name) ~= nil
+end
+
+-- Keeps searches from using an index. Must run in a transaction.
+function word_indexes.mark_incomplete(name)
+    box.space._schema:delete(name)
 end
 
 -- True if the index has a PENDING entry.
@@ -233,11 +221,11 @@ local function covers_field(index, wanted)
     return false
 end
 
--- Returns a complete and valid index that covers all of these fields, or nil.
+-- Returns a complete index that covers all of these fields, or nil.
 function word_indexes.find(space, fields)
     for _, index in ipairs(word_indexes.all()[space.name] or {}) do
         local covers_all = fun.all(function(field) return covers_field(index, field) end, fields)
-        if covers_all and word_indexes.is_complete(index.name) and word_indexes.are_valid() then
+        if covers_all and word_indexes.is_complete(index.name) then
             return index
         end
     end

@@ -84,8 +84,8 @@ function names.singular(name)
     return (name:gsub('s$', ''))
 end
 
--- As version 0.3.0 derived it: movies -> movy.
-function names.old_singular(name)
+-- By the simplest rules: movies -> movy.
+function names.naive_singular(name)
     if name:match('[^aeiou]ies$') then
         return name:sub(1, -4) .. 'y'
     end
@@ -223,7 +223,7 @@ end
 function names.free_singulars(spaces, declared)
     local former = {}
     for position, space in ipairs(spaces) do
-        local name, given, singular = space.name, declared[space.name], names.old_singular(space.name)
+        local name, given, singular = space.name, declared[space.name], names.naive_singular(space.name)
         local is_derived = given.singular == nil and given.plural == nil and given.existing == nil
         local has_other_singular = singular ~= name and singular ~= space.singular
         if is_derived and has_other_singular and name == names.snake(name) and is_taken(space, spaces) then

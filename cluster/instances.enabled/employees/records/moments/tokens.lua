@@ -7,7 +7,6 @@ local garbage = require('records.storage.garbage')
 local json = require('json')
 local log = require('records.changes.log')
 local long_reads = require('records.storage.long_reads')
-local older_leaders = require('records.compat.older_leaders')
 local recorder = require('records.changes.recorder')
 local slices = require('records.storage.slices')
 local space_identity = require('records.catalog.space_identity')
@@ -121,7 +120,7 @@ end
 ---@param token Token
 function tokens.rewind(moment, token)
     -- The rows of a moving bucket are in no change log.
-    if checksum_buckets(moment.readable) ~= token.buckets or older_leaders.have_written() then
+    if checksum_buckets(moment.readable) ~= token.buckets then
         return false
     end
     for name, mark in pairs(token.spaces) do

@@ -20,7 +20,6 @@ local history = require('records.changes.history')
 local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
 local needs = require('records.catalog.needs')
-local older_leaders = require('records.compat.older_leaders')
 local readiness = require('replicaset.readiness')
 local recorder = require('records.changes.recorder')
 local spaces = require('records.catalog.spaces')
@@ -82,7 +81,7 @@ local function read_entries(request, hash)
     elseif not recorder.is_recorded(space.name) or readiness.problem() then
         local need = readiness.problem() or (space.is_existing and needs.for_changes(space))
         return need and validation.not_available(need) or {status = 'rejected', code = 'NOT_RECORDED'}
-    elseif recorder.position(space.name) == nil or older_leaders.have_written() then
+    elseif recorder.position(space.name) == nil then
         return {status = 'not_applied', code = 'TRY_AGAIN', message = 'This leader has not prepared the change log yet'}
     end
     local query = request.changes.history

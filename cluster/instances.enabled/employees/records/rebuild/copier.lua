@@ -34,7 +34,7 @@ function copier.is_valid()
         return false
     end
     local state = copy.read_state()
-    -- A leader of an older version does not mirror.
+    -- Each leader that mirrors stores its term.
     local has_missed_leader = state ~= nil and not leadership.is_latest_or_predecessor(state.term)
     return not has_missed_leader and definition.source_digest == copy.digest_source(definition.space_name)
 end

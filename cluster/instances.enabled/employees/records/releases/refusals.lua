@@ -1,5 +1,6 @@
 -- Refuses the calls of a gateway whose rules or permissions a complete release has replaced (releases/retired.lua). Commands are never
 -- refused, because no rule applies to them. A command begins each of its connections with a status poll, which says that it is one.
+-- Also puts off all calls while the stored data awaits an urgent upgrade (upgrades/upgrades.lua).
 local fiber = require('fiber')
 local own_file = require('records.releases.own_file')
 local retired = require('records.releases.retired')
@@ -18,6 +19,7 @@ local MESSAGE = 'A release has replaced the rules or permissions that this gatew
 local READ_REFUSAL = {status = 'rejected', code = 'NOT_AVAILABLE', is_replaced = true, message = MESSAGE}
 local WRITE_REFUSAL = {status = 'not_applied', code = 'TRY_AGAIN', is_replaced = true, message = MESSAGE}
 local UNDECIDED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'The nodes are returning to an earlier declaration'}
+local NOT_UPGRADED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'The leader has not upgraded the stored data yet'}
 -- After a node has loaded a refused declaration, its callers wait for this long. The leader reinstates it once all nodes have it.
 local REINSTATEMENT_SECONDS = 5
 
@@ -30,6 +32,15 @@ local is_of_command = {}
 -- The set of the refused hashes and variants, and the result of retired.list() from which it was made.
 local is_refused = {}
 local followed_list
+
+---@type (fun(): boolean)?
+local can_read_data
+
+--- Makes callers try again while `condition` is false.
+---@param condition fun(): boolean
+function refusals.wait_until(condition)
+    can_read_data = condition
+end
 
 local function follow_list()
     local list = retired.list()
@@ -53,6 +64,9 @@ end
 ---@param refusal table
 ---@return table?
 local function check(hash, refusal)
+    if can_read_data ~= nil and not can_read_data() then
+        return NOT_UPGRADED
+    end
     -- The usual call ends here. For it, the polls keep `is_refused` current.
     if hash == nil or (hash == own_file.hash and not is_refused[hash]) then
         return nil

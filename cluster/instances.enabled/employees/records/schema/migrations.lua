@@ -5,25 +5,21 @@ local fio = require('fio')
 local files = require('replicaset.files')
 
 local RECORDS = fio.dirname(fio.dirname(fio.abspath(debug.getinfo(1, 'S').source:sub(2))))
-local DIRECTORIES = {
-    -- Of the project. Not of the working directory, where another application can have its own.
-    os.getenv('RECORDS_MIGRATIONS_DIR') or fio.pathjoin(fio.dirname(RECORDS), 'migrations'),
-    -- As in version 0.3.0.
-    fio.pathjoin(RECORDS, 'migrations'),
-}
+-- Of the project. Not of the working directory, where another application can have its own.
+local DIRECTORY = os.getenv('RECORDS_MIGRATIONS_DIR') or fio.pathjoin(fio.dirname(RECORDS), 'migrations')
+-- Files in this folder would never run.
+local FORMER_DIRECTORY = fio.pathjoin(RECORDS, 'migrations')
 -- The version that schema.lua creates.
 local FIRST_VERSION = 1
 
 local migrations = {}
 
 local function find_all()
-    local paths = {}
-    for _, directory in ipairs(DIRECTORIES) do
-        for _, path in ipairs(files.find(directory, '*.lua')) do
-            table.insert(paths, path)
-        end
+    if #files.find(FORMER_DIRECTORY, '*.lua') > 0 then
+        error(('%s is no longer read: move its files to %s'):format(FORMER_DIRECTORY, DIRECTORY), 0)
     end
-    table.sort(paths, function(a, b) return fio.basename(a) < fio.basename(b) end)
+    local paths = files.find(DIRECTORY, '*.lua')
+    table.sort(paths)
     return paths
 end
 

@@ -34,6 +34,7 @@ local spaces = require('records.catalog.spaces')
 local stored = require('records.releases.stored')
 local synchronous_schema = require('replicaset.health.synchronous_schema')
 local task_storage = require('records.tasks.storage')
+local upgrades = require('records.upgrades.upgrades')
 local verified_fields = require('records.schema.verified_fields')
 local vinyl_writes = require('records.write.vinyl_writes')
 local word_schema = require('records.schema.word_schema')
@@ -113,7 +114,7 @@ function schema.stored_version()
     return row and row[2]
 end
 
--- Never lowers the version: during a rolling upgrade, an older node can lead.
+-- Never lowers the version: a node that lacks the newest migrations can lead.
 local function store_version(version)
     if (schema.stored_version() or 0) < version then
         box.begin()
@@ -369,8 +370,8 @@ function schema.ensure(function_names, ensure_again)
         report({})
         return false
     end
-    word_schema.take_over()
     wait_for_first_joins()
+    upgrades.run()
     if not shard.join() and not buckets.is_undivided() then
         -- The status says what this shard waits for.
         ensure_functions({'replicaset.status'})

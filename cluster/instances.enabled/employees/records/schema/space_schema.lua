@@ -295,7 +295,6 @@ end
 
 -- Creates the space with its fields, indexes and initial rows. Adds problems to `found`.
 function space_schema.ensure(declared, found)
-    local is_new = box.space[declared.name] == nil
     local space = collated_fields.as_wanted(declared)
     report_other_collations(declared, space, found)
     local is_created = attempts.run(found, space, nil, 'space', function()
@@ -303,7 +302,7 @@ function space_schema.ensure(declared, found)
         extend_format(space, internal_spaces.create(space.name))
         ensure_index(space, layout.sort_index(space, space.key))
         if space.key[1].is_serial then
-            ids.ensure(space, is_new)
+            ids.ensure(space)
         end
     end)
     if is_created and complete_fields(space, found) then

@@ -21,9 +21,8 @@ local function run_in_transaction(change)
     leadership.commit()
 end
 
--- Keeps searches from using an index. A row with its name in `_schema` marks an index as complete.
 local function mark_incomplete(name)
-    run_in_transaction(function() box.space._schema:delete(name) end)
+    run_in_transaction(function() word_indexes.mark_incomplete(name) end)
 end
 
 local function drop_word_index(name)
@@ -59,29 +58,6 @@ local function create_word_index(name, definition)
     end)
 end
 
--- Records that the leader of this election term keeps the indexes current. Leaders of older versions do not.
-local function store_term()
-    local term = leadership.led_terms()
-    if word_indexes.stored_term() ~= term then
-        word_backlog.start_over()
-        run_in_transaction(function() box.space._schema:replace({word_indexes.TERM, term}) end)
-    end
-end
-
--- Drops all indexes if an earlier leader may not have kept them current, and stores the term of this leader. A new leader does this
--- first: if it fails before its term is stored, the next leader must build all indexes again.
-function word_schema.take_over()
-    local names = word_indexes.names()
-    if not word_indexes.are_valid() then
-        for _, name in ipairs(names) do
-            drop_word_index(name)
-        end
-    end
-    if #names > 0 then
-        store_term()
-    end
-end
-
 -- Returns {name of an index -> {space, definition}} for the config.yaml of this node, and for each version of that file that gateways
 -- can still have.
 local function collect_wanted_indexes()
@@ -105,9 +81,6 @@ end
 
 -- Creates the missing indexes, and drops the indexes that no declaration needs. Appends failures to the list `found_problems`.
 function word_schema.ensure(found_problems)
-    -- Another node can have been the leader since the first call of take_over().
-    word_schema.take_over()
-
     local wanted = collect_wanted_indexes()
     for _, name in ipairs(word_indexes.names()) do
         if wanted[name] == nil then
@@ -118,7 +91,6 @@ function word_schema.ensure(found_problems)
     for name, index in pairs(wanted) do
         local is_created = box.space[name] ~= nil and box.space[name].index[0] ~= nil
         if not is_created then
-            store_term()
             attempts.run(found_problems, index.space, nil, name, function() create_word_index(name, index.definition) end)
         elseif not word_indexes.is_complete(name) and word_backlog.lacks_memory() then
             table.insert(found_problems, problems.new(index.space, nil, NO_MEMORY))

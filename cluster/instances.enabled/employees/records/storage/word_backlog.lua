@@ -54,6 +54,8 @@ local MEMORY_PAUSE = 10
 
 ---@type table<string, WordIndexProgress> The progress of the committed transactions, by the name of the index.
 local progress_by_index = {}
+-- The election term in which that progress was made.
+local term_of_progress
 local request_schema_check
 local was_blocked = false
 local lacks_memory_until = 0
@@ -271,17 +273,16 @@ function backlog.is_filling()
     return find_index(is_incomplete) ~= nil and not backlog.lacks_memory()
 end
 
--- True if this node is the writable leader, and has taken over the indexes by storing its term (schema/word_schema.lua).
-local function may_change_indexes()
-    return leadership.may_write() and word_indexes.stored_term() == leadership.led_terms()
-end
-
 -- Runs at most one transaction, for pending rows first. Returns true if it has run one, so that more work may be due.
 function backlog.sweep()
     word_entries.attach()
     local has_indexes = next(word_indexes.all()) ~= nil
-    if not has_indexes or not may_change_indexes() then
+    if not has_indexes or not leadership.may_write() then
         return false
+    end
+    if term_of_progress ~= leadership.term() then
+        term_of_progress = leadership.term()
+        backlog.start_over()
     end
 
     local pause = IDLE_PAUSE_PER_SPACE * fun.length(word_indexes.all())

@@ -52,7 +52,7 @@ local KIND_FORMAT = {
     {'name', 'string'}, {'rows', 'integer'}, {'bytes', 'integer'}, {'failed', 'integer'}, {'cursors', 'any'},
     {'schedule', 'any', is_nullable = true},
 }
--- The position of the KindExtras. They are outside the format, because a leader of version 0.6.0 can have created the space.
+-- The position of the KindExtras. They are optional, and outside the format.
 local EXTRAS = #KIND_FORMAT + 1
 
 ---@class KindExtras
@@ -75,7 +75,7 @@ function storage.tasks()
     return space
 end
 
--- Returns nil until a leader has completed the space. Older versions have only the other two.
+-- Returns nil until a leader has completed the space.
 function storage.later_rows()
     return internal_spaces.find(storage.LATER_ROWS)
 end
@@ -130,17 +130,10 @@ function storage.set_extra(name, key, value)
     end
 end
 
--- Returns the bytes of the failed tasks. A leader of version 0.6.0 does not count them. After such a leader, the result is an estimate
--- until all or none of the tasks of the kind are failed.
+-- Returns the bytes of the failed tasks.
 ---@param kind KindRow
 function storage.get_failed_bytes(kind)
-    if kind.failed == 0 then
-        return 0
-    elseif kind.failed == kind.rows then
-        return kind.bytes
-    end
-    local bytes = storage.get_extras(kind).failed_bytes or math.floor(kind.bytes * kind.failed / kind.rows)
-    return math.max(0, math.min(bytes, kind.bytes))
+    return storage.get_extras(kind).failed_bytes or 0
 end
 
 -- Returns what a task, or nil, adds to the rows, the bytes and the failed tasks of its kind.

@@ -1,8 +1,7 @@
 -- Generates ids. An id is never reused, even after its row is removed, `singular` is changed, or the leader changes.
 --
 -- `_schema` has an entry for each space. It holds the name of the sequence, because `singular` can change, and the ids
--- of removed rows that the sequence has not reached yet (clients can choose ids). Version 0.3.0 names the sequence
--- after `singular`, and its nodes can lead during an upgrade, so an existing sequence keeps that name.
+-- of removed rows that the sequence has not reached yet (clients can choose ids).
 --
 -- An id of a sharded space names its bucket, `id % bucket_count + 1`, and grows with the time, so that new rows come last
 -- without a central sequence. The last id of each bucket is stored in it: no clock can repeat an id.
@@ -14,7 +13,6 @@ local indexes = require('records.catalog.indexes')
 local internal_spaces = require('records.storage.internal_spaces')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
-local spaces = require('records.catalog.spaces')
 local trusted_clock = require('replicaset.trusted_clock')
 local yield_points = require('records.values.yield_points')
 
@@ -85,44 +83,15 @@ local function last_id(space)
     return row and tonumber(row[1]) or 0
 end
 
--- The highest value of the sequences that belong to no space. Version 0.3.0 leaves one behind when `singular` is
--- changed.
-local function last_abandoned_id()
-    local is_recorded = {}
-    for _, row in box.space._schema:pairs() do
-        if row[1]:match('_sequence$') then
-            is_recorded[row[2]] = true
-        end
-    end
-    local last_values = {}
-    for _, stored in box.space._sequence_data:pairs() do
-        local sequence = box.space._sequence:get(stored.id)
-        if sequence ~= nil and ownership.is_own_sequence(sequence) and not is_recorded[sequence.name] then
-            last_values[sequence.name] = tonumber(stored.value)
-        end
-    end
-    -- A new shard gets here for each space, and each time the declared spaces would need a new catalog.
-    if next(last_values) == nil then
-        return 0
-    end
-
-    for _, space in pairs(spaces.declared()) do
-        last_values[sequence_name(space) or ''] = nil
-    end
-    local last = 0
-    for _, value in pairs(last_values) do
-        last = math.max(last, value)
-    end
-    return last
-end
-
--- Creates the sequence of a space, on the leader. If the space existed before, the sequence starts after its highest id.
-function ids.ensure(space, is_new)
+--- Creates the sequence of a space and its entry, on the leader. The sequence starts after the highest id of the space.
+---@param options {sequence: string?, after: number?}? The name of a sequence to continue, and an id that the sequence must pass too.
+function ids.ensure(space, options)
     if entry_of(space) ~= nil then
         return
     end
-    local name = sequence_name(space)
-    local last = is_new and 0 or math.max(last_id(space), name and 0 or last_abandoned_id())
+    options = options or {}
+    local name = options.sequence or sequence_name(space)
+    local last = math.max(last_id(space), options.after or 0)
     name = name or (box.sequence[space.singular .. '_ids'] and 'records.' or '') .. space.singular .. '_ids'
     -- `start` is needed because clients can write before the transaction below.
     local sequence = box.schema.sequence.create(name, {start = last + 1, max = MAX_ID, if_not_exists = true})
