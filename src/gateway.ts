@@ -43,7 +43,7 @@ import { ImportedFiles } from './extensions/imported-files.js';
 import { loadProject } from './extensions/load.js';
 import { createNodeOpener } from './select-only/select-only-node.js';
 import { listPresetErrorCodes } from './records/model/errors.js';
-import { buildPollArguments } from './records/protocol/declaration.js';
+import { buildPollFields } from './records/protocol/declaration.js';
 import type { GatewayCode } from './tarantool/node-status.js';
 import { createReachReader } from './records/store/changes/history-reach.js';
 import { ReleaseFollower } from './admin/release/follower.js';
@@ -151,8 +151,8 @@ export async function createGateway(
     cluster,
     createNodeOpener: () => createNodeOpener(cluster),
     // Each status poll tells the node which spaces and which custom code this gateway serves.
-    pollArguments: (node) =>
-      buildPollArguments(getServedProject().spaces, { ...node, served: describeServedCode() }),
+    pollFields: (node) =>
+      buildPollFields(getServedProject().spaces, { ...node, served: describeServedCode() }),
     clock,
     log: logger,
   });

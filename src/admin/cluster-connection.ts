@@ -8,7 +8,7 @@ import type { ClusterDefinition, Login } from '../config/cluster-config.js';
 import { ConfigWatcher } from '../config/config-watcher.js';
 import type { Configuration } from '../config/configuration.js';
 import { type Log, silentLog } from '../observability/log.js';
-import { buildPollArguments, commandGreeting } from '../records/protocol/declaration.js';
+import { buildPollFields, commandGreeting } from '../records/protocol/declaration.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
 import { createNodeOpener } from '../select-only/select-only-node.js';
 import { getUsedMemory, waitForViews } from '../shards/observed-shards.js';
@@ -16,6 +16,7 @@ import { OpenShards } from '../shards/open-shards.js';
 import type { NodePhase } from '../tarantool/node.js';
 import { NodeError } from '../tarantool/errors.js';
 import type { TarantoolNode } from '../tarantool/node.js';
+import { sendRequest } from '../tarantool/operations.js';
 import { connectToNodeOnce } from './checks/cluster-facts.js';
 import type { EvaluateOnNode } from './node-steps.js';
 import { scaleTimeout } from './waits.js';
@@ -41,9 +42,7 @@ function createCommandOpener(cluster: ClusterDefinition): ReturnType<typeof crea
     function onPhase(phase: NodePhase): void {
       // If this call fails, so does the connection, and the next one begins anew.
       if (phase.phase === 'ready')
-        node
-          .call('replicaset.status', commandGreeting, systemClock.now() + evaluationTimeoutMs)
-          .catch(() => {});
+        sendRequest(node, commandGreeting, systemClock.now() + evaluationTimeoutMs).catch(() => {});
       options.onPhase?.(phase);
     }
     const node = openNode({ ...options, onPhase });
@@ -67,8 +66,8 @@ export class ClusterConnection {
       ...login,
       cluster,
       createNodeOpener: () => createCommandOpener(cluster),
-      pollArguments: (node) =>
-        accessesRows ? buildPollArguments(cluster.spaces, { ...node, isCommand: true }) : [],
+      pollFields: (node) =>
+        accessesRows ? buildPollFields(cluster.spaces, { ...node, isCommand: true }) : {},
       clock: systemClock,
       log: silentLog,
     });

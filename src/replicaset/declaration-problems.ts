@@ -37,13 +37,13 @@ export function reduceDeclarationProblems(
   return isUnchanged ? known : sortedProblems;
 }
 
-/** Returns the problems of the spaces that the arguments of a request name. */
+/** Returns the problems of the spaces that a request names. */
 export function findProblemsForRequest(
   problems: ProblemList,
-  args: readonly unknown[],
+  request: object,
 ): readonly ReportedDeclarationProblem[] {
   if (problems === undefined) return [];
-  return problems.filter(({ space }) => mentionsSpace(args, space));
+  return problems.filter(({ space }) => mentionsSpace(request, space));
 }
 
 /** True if `value` has the property `space: name` at any depth. One request can hold several reads or writes, each with a space. */

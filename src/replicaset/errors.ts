@@ -3,6 +3,7 @@ import { GraphQLError } from 'graphql';
 import { describeOverload, noteRefusal, type QueueName } from '../base/queues.js';
 import type { NodeError } from '../tarantool/errors.js';
 import { type ReportedDeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
+import { upgradeNodesAdvice } from '../tarantool/protocol-version.js';
 import { addFullDisks, type ReplicaSetView } from './view.js';
 
 /** The cluster lacks something, such as an index or a privilege. The message of the reply says what to add. Nothing was applied. */
@@ -165,6 +166,13 @@ export class TransferUnconfirmedError extends Error {
   }
 }
 
+interface OutdatedDetails {
+  /** The parts of the requested space's declaration that the node cannot apply. */
+  readonly problems?: readonly ReportedDeclarationProblem[];
+  readonly hasOlderProtocol?: boolean;
+  readonly cause?: unknown;
+}
+
 /**
  * A node does not know a part of the request: its version or config.yaml is older than that of this gateway, or it cannot carry out a
  * part of the declaration. Nothing was applied.
@@ -173,15 +181,10 @@ export class NodeOutdatedError extends Error {
   override readonly name = 'NodeOutdatedError';
   readonly node: string;
 
-  /** `problems` lists the parts of the requested space's declaration that the node cannot apply. */
-  constructor(
-    node: string,
-    { problems = [], ...options }: { problems?: readonly ReportedDeclarationProblem[]; cause?: unknown } = {},
-  ) {
-    const reason =
-      problems.length === 0
-        ? 'it has an older version or config.yaml, or the space differs from its declaration'
-        : problems.map(describeDeclarationProblem).join('; ');
+  constructor(node: string, { problems = [], hasOlderProtocol = false, ...options }: OutdatedDetails = {}) {
+    let reason = 'it has an older version or config.yaml, or the space differs from its declaration';
+    if (problems.length > 0) reason = problems.map(describeDeclarationProblem).join('; ');
+    if (hasOlderProtocol) reason = `it has an older version; ${upgradeNodesAdvice}`;
     super(`${node} cannot serve part of this request: ${reason}`, options);
     this.node = node;
   }

@@ -59,9 +59,9 @@ export class LeaderFailedKeys implements FailedKeys {
     if (this.#unsentBatch === batch) this.#unsentBatch = null;
     if (getView().leader === null) return new Set();
 
-    const request = { failed_keys: { add: batch.add, find: batch.find } };
+    const request = { op: 'failed_keys', add: batch.add, find: batch.find } as const;
     try {
-      const reply = await read('records.write', [request], {
+      const reply = await read(request, {
         target: { kind: 'leader' },
         deadlineAt: clock.now() + timeoutMs,
         isBackground: true,

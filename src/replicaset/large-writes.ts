@@ -58,9 +58,9 @@ export class LargeWrites {
     }));
   }
 
-  /** Returns null if a write with these arguments is small. */
-  createSlot(args: readonly unknown[]): LargeWriteSlot | null {
-    const bytes = estimateBytes(args);
+  /** Returns null if the write is small. */
+  createSlot(request: object): LargeWriteSlot | null {
+    const bytes = estimateBytes(request);
     const throttle = this.#classes.find(({ minBytes }) => bytes >= minBytes)?.throttle;
     if (throttle === undefined) return null;
 
@@ -83,10 +83,10 @@ export class LargeWrites {
   }
 }
 
-/** Estimates the encoded size of arguments, in far less time than their encoding takes. */
-function estimateBytes(args: readonly unknown[]): number {
+/** Estimates the encoded size of a request, in far less time than its encoding takes. */
+function estimateBytes(request: object): number {
   let bytes = 0;
-  const unvisited: unknown[] = [args];
+  const unvisited: unknown[] = [request];
   while (unvisited.length > 0) {
     const value = unvisited.pop();
     bytes += bytesPerValue;

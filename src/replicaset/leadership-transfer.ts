@@ -13,6 +13,7 @@
 import type { Clock } from '../base/clock.js';
 import { NodeError } from '../tarantool/errors.js';
 import type { TarantoolNode } from '../tarantool/node.js';
+import { sendRequest } from '../tarantool/operations.js';
 import type { Reply } from '../tarantool/reply.js';
 import {
   ClusterUnavailableError,
@@ -128,10 +129,11 @@ export class LeadershipTransfer implements ReplicaSetAdmin {
   async #callLeader(leader: string, { to, deadlineAt }: { to: string; deadlineAt: number }): Promise<string> {
     const { clock, nodes, probeAll } = this.#deps;
     const timeoutSeconds = Math.max(0, deadlineAt - clock.now()) / 1000;
-    const args = [{ to, timeout: timeoutSeconds }];
+    const request = { op: 'transfer_leadership', to, timeout: timeoutSeconds } as const;
+    const node = nodes.get(leader);
 
     try {
-      const reply = await nodes.get(leader)?.call('replicaset.transfer_leadership', args, deadlineAt);
+      const reply = node && (await sendRequest(node, request, deadlineAt));
       if (reply?.['code'] === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
       if (reply?.status === 'rejected') throw this.#createRefusalFromReply(reply, to);
       return `${leader} confirmed the transfer`;

@@ -6,7 +6,7 @@ type LeaderAndNodes = Pick<ReplicaSetView, 'leader' | 'nodes'>;
 
 /**
  * Returns the registered members and their quorum, as the leader reports them, or else any reachable node. The list is empty if no
- * node reports members, as with older nodes and nodes that do not run our Lua role.
+ * node reports members, as with nodes that do not run our Lua role.
  */
 export function getMembership({ leader, nodes }: LeaderAndNodes): NonNullable<NodeStatus['membership']> {
   const reportingNodes = nodes.filter(({ reach, status }) => reach === 'reachable' && status?.membership);

@@ -8,6 +8,7 @@ import { explainOpenFileLimit } from '../base/open-files.js';
 import { NodeError } from '../tarantool/errors.js';
 import { parseNodeStatus, type NodeStatus } from '../tarantool/node-status.js';
 import type { NodePhase, TarantoolNode } from '../tarantool/node.js';
+import { sendRequest } from '../tarantool/operations.js';
 import type { Observation } from './reducer.js';
 import type { ReplicaSetTracker } from './tracker.js';
 
@@ -39,31 +40,30 @@ interface MonitorOptions {
   readonly intervalMs: () => number;
   /** A connected node that is silent for this long is unreachable. */
   readonly timeoutMs: number;
-  readonly pollArguments?: PollArguments | undefined;
+  readonly pollFields?: PollFields | undefined;
 }
 
 /**
- * Builds the arguments of a poll, which tell the node which spaces this gateway has declared. They normally hold only a hash of
+ * Builds the fields of a poll, which tell the node which spaces this gateway has declared. They normally hold only a hash of
  * the declaration. `needsOutline` is true if the node does not know that hash, and has asked for a summary of the declaration.
  */
-export type PollArguments = (node: { readonly needsOutline: boolean }) => readonly unknown[];
+export type PollFields = (node: { readonly needsOutline: boolean }) => object;
 
 /**
  * Polls all nodes, each over its own connection, so that a frozen node does not delay the status of others. The polls of all nodes
  * start at the same times, so that the process wakes up once for all.
  *
  * Without a leader, one poll follows the other. A node holds each for `minIntervalMs`, but answers as soon as it is writable.
- * Nodes before version 0.10.0 answer at once.
  */
 export class Monitor {
   readonly #loops = new Set<PollLoop>();
   readonly #commonLoopOptions: Omit<PollLoopOptions, keyof MonitoredNode>;
 
-  constructor({ clock, tracker, intervalMs, timeoutMs, pollArguments = () => [] }: MonitorOptions) {
+  constructor({ clock, tracker, intervalMs, timeoutMs, pollFields = () => ({}) }: MonitorOptions) {
     this.#commonLoopOptions = {
       clock,
       timeoutMs,
-      pollArguments,
+      pollFields,
       revision: () => tracker.revision,
       hasLeader: () => tracker.view.leader !== null,
       intervalMs,
@@ -105,20 +105,13 @@ const minIntervalMs = 10;
 const timerTolerance = 0.25;
 
 interface PollLoopOptions extends MonitoredNode, Pick<MonitorOptions, 'clock' | 'intervalMs' | 'timeoutMs'> {
-  readonly pollArguments: PollArguments;
+  readonly pollFields: PollFields;
   readonly hasLeader: () => boolean;
   /** Returns the number of updates of the view so far. An observation carries it as `asOf`, so that the tracker can drop stale results. */
   readonly revision: () => number;
   /** A monotonic time that all loops share. Regular polls start at ticks: whole intervals after this time. */
   readonly epoch: number;
 }
-
-/** Adds the third argument of a poll: the seconds for which the node may hold it. The second argument is for tunnels. */
-const withHold = ([caller = null]: readonly unknown[]): readonly unknown[] => [
-  caller,
-  null,
-  minIntervalMs / 1_000,
-];
 
 /**
  * | state | meaning | ends |
@@ -246,10 +239,10 @@ class PollLoop {
   }
 
   async #requestStatus({ needsOutline }: { needsOutline: boolean }): Promise<NodeStatus> {
-    const { clock, timeoutMs, pollArguments, hasLeader } = this.#options;
-    const usualArgs = pollArguments({ needsOutline });
-    const args = hasLeader() || needsOutline ? usualArgs : withHold(usualArgs);
-    const reply = await this.#connection.call('replicaset.status', args, clock.now() + timeoutMs);
+    const { clock, timeoutMs, pollFields, hasLeader } = this.#options;
+    const hold = hasLeader() || needsOutline ? {} : { hold_seconds: minIntervalMs / 1_000 };
+    const request = { op: 'status', ...pollFields({ needsOutline }), ...hold } as const;
+    const reply = await sendRequest(this.#connection, request, clock.now() + timeoutMs);
     return parseNodeStatus(reply);
   }
 }

@@ -3,7 +3,7 @@ import type { Clock } from '../base/clock.js';
 import { TarantoolNode, type TarantoolNodeOptions } from '../tarantool/node.js';
 import { Tunnel } from '../tarantool/tunnel.js';
 import { ActivityTracker } from './activity-tracker.js';
-import { Monitor, type PollArguments } from './monitor.js';
+import { Monitor, type PollFields } from './monitor.js';
 import { MemberRoutes } from './routes/member-routes.js';
 import { Route, type NodeConnection, type RouteOptions } from './routes/route.js';
 import type { ReplicaSetTracker } from './tracker.js';
@@ -23,7 +23,7 @@ export interface NodeConnectionsOptions extends Pick<
   readonly clock: Clock;
   /** The time between two polls of a node while there is a leader. */
   readonly pollIntervalMs: number;
-  readonly pollArguments?: PollArguments;
+  readonly pollFields?: PollFields;
   /** Creates a connection without starting it. */
   readonly openNode?: (options: TarantoolNodeOptions) => NodeConnection;
 }
@@ -61,7 +61,7 @@ export class NodeConnections {
       tracker,
       intervalMs: () => (this.activity.isActive ? pollIntervalMs : Math.max(pollIntervalMs, idleIntervalMs)),
       timeoutMs: pollTimeoutMs,
-      pollArguments: options.pollArguments,
+      pollFields: options.pollFields,
     });
     for (const address of nodes) this.#addMember(address);
 

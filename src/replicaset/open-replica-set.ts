@@ -127,13 +127,13 @@ export function openReplicaSet(options: ReplicaSetOptions): OpenReplicaSet {
     onLeadership: (listener, listenOptions) => trackListener(tracker.onLeadership(listener), listenOptions),
     onCall: (listener) => router.onCall(listener),
     onWait: (listener) => router.onWait(listener),
-    read: (fn, args, request) => {
+    read: (request, requestOptions) => {
       activity.recordRequest();
-      return router.read(fn, args, request);
+      return router.read(request, requestOptions);
     },
-    write: (fn, args, request) => {
+    write: (request, requestOptions) => {
       activity.recordRequest();
-      return router.write(fn, args, request);
+      return router.write(request, requestOptions);
     },
     transferLeadership: (to, request) => transfers.transferLeadership(to, request),
     start: () => connections.start(),

@@ -1,5 +1,6 @@
 /** The interfaces through which the rest of the gateway calls, observes and administers one Tarantool replica set. */
 import type { FailedKeys } from '../base/fast-lane.js';
+import type { NodeRequest } from '../tarantool/operations.js';
 import type { Reply } from '../tarantool/reply.js';
 import type { FailedAttempts } from './errors.js';
 import type { LeadershipEvent, ReplicaSetView } from './view.js';
@@ -43,27 +44,26 @@ export interface ReplicaSetReadOptions extends ReplicaSetRequestOptions {
 }
 
 /**
- * Calls stored functions on a replica set. A reply with status `rejected` resolves the promise like any other reply. Both methods
+ * Sends requests to a replica set. A reply with status `rejected` resolves the promise like any other reply. Both methods
  * reject with a NodeError if a node fails repeatedly in a way that retries do not fix.
  */
 export interface ReplicaSet {
   /**
-   * Calls a function that only reads. Retries it until the deadline when the call fails, or when the node loses its leadership
+   * Sends a request that only reads. Retries it until the deadline when the call fails, or when the node loses its leadership
    * or connection. A named node is never replaced by another: if it is unreachable, the read fails at once.
    * Rejects with ClusterUnavailableError, OverloadedError, CancelledError, StoppingError or UnknownNodeError.
    */
-  read(fn: string, args: readonly unknown[], options: ReplicaSetReadOptions): Promise<Reply>;
+  read(request: NodeRequest, options: ReplicaSetReadOptions): Promise<Reply>;
   /**
-   * Calls a function that writes, on the writable leader. Retries it until the deadline after any failure, on the same leader or
-   * the next, so the function must be idempotent.
+   * Sends a request that writes, to the writable leader. Retries it until the deadline after any failure, on the same leader or
+   * the next, so the request must be idempotent.
    *
    * Rejects with OutcomeUnknownError if the write may have been applied, or may be applied later. After ClusterUnavailableError,
    * OutOfMemoryError, OverloadedError, CancelledError or StoppingError, the write was not and never will be applied.
    *
-   * If the gateway knows the node's clock, it replaces the second of `args` with the deadline: `{expires_at}`, in seconds of the node's
-   * monotonic clock.
+   * Each attempt adds the deadline to the request: `expires_at`, in seconds of the node's monotonic clock.
    */
-  write(fn: string, args: readonly unknown[], options: RetriedWriteOptions): Promise<Reply>;
+  write(request: NodeRequest, options: RetriedWriteOptions): Promise<Reply>;
 }
 
 /** What the queues before a replica set need to end an overload. */

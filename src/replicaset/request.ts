@@ -4,6 +4,7 @@
  */
 import type { Clock } from '../base/clock.js';
 import type { NodeError } from '../tarantool/errors.js';
+import type { NodeRequest } from '../tarantool/operations.js';
 import { findProblemsForRequest } from './declaration-problems.js';
 import {
   CancelledError,
@@ -22,9 +23,8 @@ import { addFullDisks, type ReplicaSetView } from './view.js';
 /** One request with all its attempts. */
 export interface RoutedRequest {
   readonly kind: 'read' | 'write';
-  /** The name of the stored function to call. */
-  readonly fn: string;
-  readonly args: readonly unknown[];
+  /** What the node gets. */
+  readonly body: NodeRequest;
   readonly idempotencyKey: string | null;
   /** Null unless the request is a large write or a large dry run. */
   readonly largeWriteSlot: LargeWriteSlot | null;
@@ -53,12 +53,11 @@ export interface RoutedRequest {
 export function createRequest(
   {
     kind,
-    fn,
-    args,
+    body,
     idempotencyKey,
     largeWriteSlot,
     startedAt,
-  }: Pick<RoutedRequest, 'kind' | 'fn' | 'args' | 'idempotencyKey' | 'largeWriteSlot' | 'startedAt'>,
+  }: Pick<RoutedRequest, 'kind' | 'body' | 'idempotencyKey' | 'largeWriteSlot' | 'startedAt'>,
   {
     target,
     deadlineAt,
@@ -69,8 +68,7 @@ export function createRequest(
 ): RoutedRequest {
   return {
     kind,
-    fn,
-    args,
+    body,
     idempotencyKey,
     largeWriteSlot,
     target,
@@ -234,7 +232,7 @@ export function createUnavailableError(
 }
 
 /** Returns the error that a caller gets if retries have not helped. A node that still lacks a feature is reported as outdated. */
-export function toFinalError(error: NodeError, { args }: RoutedRequest, view: ReplicaSetView): Error {
+export function toFinalError(error: NodeError, { body }: RoutedRequest, view: ReplicaSetView): Error {
   if (error.code === 'RULES_REPLACED') return new RulesReplacedError(view, error);
   // UNSUPPORTED: the node does not know a part of the request. NOT_READY: it lacks the stored function or its grant.
   if (error.code !== 'UNSUPPORTED' && error.code !== 'NOT_READY') return error;
@@ -242,6 +240,6 @@ export function toFinalError(error: NodeError, { args }: RoutedRequest, view: Re
   // The cause can be a space of config.yaml that the nodes cannot create or alter. The error names such problems: those that this
   // node reports, or else those that the leader reports.
   const status = view.nodes.find(({ name }) => name === error.node)?.status;
-  const problems = findProblemsForRequest(status?.declarationProblems ?? view.declarationProblems, args);
+  const problems = findProblemsForRequest(status?.declarationProblems ?? view.declarationProblems, body);
   return new NodeOutdatedError(error.node, { problems, cause: error });
 }

@@ -24,9 +24,17 @@ import { replaceBigInt } from '../base/json.js';
 import type { FinishedCall, FinishedWait } from '../observability/cluster-source.js';
 import { NodeError } from '../tarantool/errors.js';
 import type { TarantoolNode } from '../tarantool/node.js';
+import { getFunctionName, sendRequest, type NodeRequest } from '../tarantool/operations.js';
+import { isOutdated } from '../tarantool/protocol-version.js';
 import type { Reply } from '../tarantool/reply.js';
 import type { CallsInFlight } from './calls-in-flight.js';
-import { OutOfMemoryError, OverloadedError, refuseAsOverloaded, UnknownNodeError } from './errors.js';
+import {
+  NodeOutdatedError,
+  OutOfMemoryError,
+  OverloadedError,
+  refuseAsOverloaded,
+  UnknownNodeError,
+} from './errors.js';
 import { LeaderFailedKeys } from './failed-keys.js';
 import { LargeWrites, type LargeWriteSlot } from './large-writes.js';
 import type {
@@ -54,7 +62,7 @@ import { decideRetry } from './retry-policy.js';
 import { chooseNode, type NodeChoice } from './selection.js';
 import { Throttle } from './throttle.js';
 import type { ReplicaSetTracker } from './tracker.js';
-import { isSetUp } from './view.js';
+import { isSetUp, type NodeView } from './view.js';
 
 interface RouterDeps {
   readonly clock: Clock;
@@ -115,7 +123,7 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
     this.failedKeys = new LeaderFailedKeys({
       clock: deps.clock,
       getView: () => deps.tracker.view,
-      read: (fn, args, options) => this.read(fn, args, options),
+      read: (request, options) => this.read(request, options),
     });
     this.#writeThrottle = new Throttle({
       name: 'writes',
@@ -148,23 +156,23 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
     return () => this.#waitListeners.delete(listener);
   }
 
-  read(fn: string, args: readonly unknown[], options: ReplicaSetReadOptions): Promise<Reply> {
+  read(body: NodeRequest, options: ReplicaSetReadOptions): Promise<Reply> {
     const { nodes } = this.#deps;
     const { target } = options;
     if (target.kind === 'node' && !nodes.has(target.name)) {
       return Promise.reject(new UnknownNodeError(target.name, [...nodes.keys()]));
     }
-    const largeWriteSlot = options.isDryRun === true ? this.#largeWrites.createSlot(args) : null;
+    const largeWriteSlot = options.isDryRun === true ? this.#largeWrites.createSlot(body) : null;
     const startedAt = this.#deps.clock.now();
-    const call = { kind: 'read', fn, args, idempotencyKey: null, largeWriteSlot, startedAt } as const;
+    const call = { kind: 'read', body, idempotencyKey: null, largeWriteSlot, startedAt } as const;
     return this.#runAndCount(createRequest(call, options));
   }
 
-  write(fn: string, args: readonly unknown[], options: RetriedWriteOptions): Promise<Reply> {
+  write(body: NodeRequest, options: RetriedWriteOptions): Promise<Reply> {
     const { deadlineAt, signal = null, idempotencyKey = null, onRetried } = options;
-    const largeWriteSlot = this.#largeWrites.createSlot(args);
+    const largeWriteSlot = this.#largeWrites.createSlot(body);
     const startedAt = this.#deps.clock.now();
-    const call = { kind: 'write', fn, args, idempotencyKey, largeWriteSlot, startedAt } as const;
+    const call = { kind: 'write', body, idempotencyKey, largeWriteSlot, startedAt } as const;
     return this.#runAndCount(createRequest(call, { target: leaderTarget, deadlineAt, signal }), onRetried);
   }
 
@@ -298,7 +306,7 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
    * function to free its slot when the call has settled.
    */
   async #waitInQueue(request: RoutedRequest): Promise<() => void> {
-    const bytes = estimateBytes(request.args);
+    const bytes = estimateBytes(request.body);
     const queuedAt = this.#deps.clock.now();
     const result = await this.#deps.buffer.wait({ ...request, bytes }).catch((error: unknown) => {
       if (error instanceof OverloadedError) throw new RequestFailure('refused', error, request);
@@ -337,9 +345,14 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
   /** Counts an attempt and sends its call. */
   #call(node: string, request: RoutedRequest): Promise<Reply> {
     const { nodes, calls, tracker } = this.#deps;
-    const { fn, target, deadlineAt } = request;
+    const { target, deadlineAt } = request;
     const connection = nodes.get(node);
     if (connection === undefined) return Promise.reject(new Error(`No connection to ${node}`));
+    const nodeView = tracker.view.nodes.find(({ name }) => name === node);
+    if (nodeView?.status != null && isOutdated(nodeView.status) && request.body.op !== 'status') {
+      const error = new NodeOutdatedError(node, { hasOlderProtocol: true });
+      return Promise.reject(new RequestFailure('failed', error, request));
+    }
 
     request.attempts += 1;
     request.admission = 'admitted';
@@ -348,26 +361,14 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
     // A call with `toLeader` is aborted as soon as another node leads. A call to a node that the client named must go on instead.
     const isNamedByClient = target.kind === 'node' && target.name === node;
     const toLeader = node === tracker.view.leader && !isNamedByClient;
-    const args = request.kind === 'write' ? this.#buildWriteArguments(request, node) : request.args;
-    return calls.run({ node, toLeader }, () => connection.call(fn, args, deadlineAt));
-  }
-
-  /**
-   * Returns the arguments with the deadline as the second argument, so that a node that was frozen does not apply a write that waited
-   * in its socket for too long. The deadline is in seconds of the node's monotonic clock, because wall clocks can differ and jump. If
-   * the gateway does not know that clock, the arguments are unchanged.
-   */
-  #buildWriteArguments({ args, deadlineAt }: RoutedRequest, node: string): readonly unknown[] {
-    const clocksAhead = this.#deps.tracker.view.nodes.find(({ name }) => name === node)?.clocksAhead;
-    if (clocksAhead == null) return args;
-
-    const nodeDeadlineSeconds = (deadlineAt + clocksAhead.monotonicMs) / 1000;
-    return args.toSpliced(1, 1, { expires_at: nodeDeadlineSeconds });
+    const body = request.kind === 'write' ? addDeadline(request, nodeView) : request.body;
+    return calls.run({ node, toLeader }, () => sendRequest(connection, body, deadlineAt));
   }
 
   #publishCall(request: RoutedRequest, { node, sentAt }: Attempt, failure: NodeError | null): void {
-    const { fn, attempts, isBackground } = request;
+    const { body, attempts, isBackground } = request;
     if (this.#callListeners.size === 0 || isBackground) return;
+    const fn = getFunctionName(body);
     const call = { node, fn, attempt: attempts, failure, durationMs: this.#deps.clock.now() - sentAt };
     for (const listener of this.#callListeners) listener(call);
   }
@@ -435,6 +436,16 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
   }
 }
 
+/**
+ * Returns a write with its deadline, so that a node that was frozen does not apply a write that waited in its socket for too long. The
+ * deadline is in seconds of the node's monotonic clock, because wall clocks can differ and jump. That clock is unknown only in
+ * select-only mode, which refuses writes.
+ */
+function addDeadline({ body, deadlineAt }: RoutedRequest, node: NodeView | undefined): NodeRequest {
+  if (node?.clocksAhead == null) return body;
+  return { ...body, expires_at: (deadlineAt + node.clocksAhead.monotonicMs) / 1000 };
+}
+
 /** True if the call went to the leader in place of the node that the client named. That happens after the named node replied `BEHIND`. */
 const isStandInForNamedNode = (node: string, { target }: RoutedRequest): boolean =>
   target.kind === 'node' && target.name !== node;
@@ -442,9 +453,9 @@ const isStandInForNamedNode = (node: string, { target }: RoutedRequest): boolean
 /** True if the write must wait for an index, or for the turn of another call. */
 const isPending = ({ code }: NodeError): boolean => code === 'CONSTRAINT_PENDING' || code === 'TURN_PENDING';
 
-/** Estimates the memory of arguments by their JSON. A key from a node's reply can be a bigint. */
-function estimateBytes(args: readonly unknown[]): number {
-  const json = JSON.stringify(args, replaceBigInt);
+/** Estimates the memory of a request by its JSON. A key from a node's reply can be a bigint. */
+function estimateBytes(body: NodeRequest): number {
+  const json = JSON.stringify(body, replaceBigInt);
   return Buffer.byteLength(json);
 }
 

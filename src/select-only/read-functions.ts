@@ -1,10 +1,11 @@
+import { isObject } from '../base/json.js';
 import { getRowClass } from '../records/model/row.js';
-import type { ChangesRequest } from '../records/protocol/changes.js';
+import { findField } from '../records/model/space.js';
 import { createPartialGroupMapper, type PartialGroup } from '../records/protocol/groups.js';
-import type { ReadReplies } from '../records/protocol/read-replies.js';
+import type { EncodedAnswer } from '../records/protocol/read-replies.js';
 import type {
+  BatchRequest,
   CountRequest,
-  ReadCallOptions,
   NodeListRequest,
   RowsRequest,
   ScanRequest,
@@ -15,63 +16,67 @@ import { maxFrameLength } from '../tarantool/frames.js';
 import type { EncodedTuple } from '../tarantool/msgpack.js';
 import { countMatchingTuples, readPageTuples, scanMatchingTuples } from './lists.js';
 import { hasCollatedOrder, sortKeyIndexes } from './merging.js';
-import { addRoleAdvice, CallRefusedError } from './session.js';
 import type { TableReader } from './table-reader.js';
 import { chooseEqualityIterator } from './table.js';
 import { encodeKeyPart, toWireRow } from './wire.js';
 
 /*
- * Emulates the stored functions `records.get`, `records.pages` and `records.count` with SELECT requests, for nodes that do not run
- * the gateway's Lua role. docs/protocol.md describes their requests and replies.
+ * Emulates the operation `read` with SELECT requests, for nodes that do not run
+ * the gateway's Lua role. docs/protocol.md describes its request and its reply.
  */
 
 /** Opens a reader for the space that a request names. */
 export type OpenTableReader = (target: RequestTarget) => Promise<TableReader>;
 
-type RowsReply = ReadReplies['records.get'] & { readonly bytes: number };
-
 /** The concurrency of one call. The node also serves its own application, and by default handles only 768 requests at a time. */
-const maxInFlight = { lookups: 32, pages: 8 };
+const maxInFlight = { lookups: 32, reads: 8 };
 
 /**
- * A call of a stored function: its name and its arguments.
+ * A read of a batch. In select-only mode, each list is a read of its own.
  *
  * A real node can stop in the middle of a page and return a position in its own format, which the next request passes as its cursor.
  * The emulation never stops early. So every cursor here is a sort key that the gateway has built, as the type `ScanRequest` requires.
  */
-type ReadCall =
-  | readonly [functionName: 'records.get', request: RowsRequest | ChangesRequest, freshness?: ReadCallOptions]
-  | readonly [functionName: 'records.pages', request: readonly ScanRequest[], freshness: ReadCallOptions]
-  | readonly [functionName: 'records.count', request: CountRequest, freshness: ReadCallOptions];
+type EmulatedRead =
+  | ({ readonly kind: 'rows' } & RowsRequest)
+  | ({ readonly kind: 'page' | 'merge' } & ScanRequest)
+  | ({ readonly kind: 'count' } & CountRequest);
 
-/** True if the call is of a function that reads. Its arguments need no check, because this process has built them. */
-export function isReadCall(call: readonly unknown[]): call is ReadCall {
-  const [functionName] = call;
-  return (
-    functionName === 'records.get' || functionName === 'records.pages' || functionName === 'records.count'
-  );
-}
-
-/** Resolves to the reply of the stored function. Rejects with CallRefusedError or NodeError. */
-export function answerReadCall(
-  [functionName, request]: ReadCall,
-  openReader: OpenTableReader,
-): Promise<object> {
-  if (functionName === 'records.get') return readRowsById(request, openReader);
-  if (functionName === 'records.pages') return readPages(request, openReader);
-  return countOrAggregate(request, openReader);
-}
+/** True for a request with the operation `read`. Its other keys need no check, because this process has built them. */
+export const isBatchRequest = (request: unknown): request is BatchRequest<EmulatedRead> =>
+  isObject(request) && request['op'] === 'read';
 
 /**
- * Emulates `records.get`. Applies no row-level rule: a request by ids carries no rule, because the caller (records/store/reader.ts)
- * tests the returned rows itself. A request without `ids` asks for the change log, which only the Lua role keeps.
+ * Resolves to the answers for a batch. Omits the last answers if the reply gets too large; the caller requests them again. Rejects with
+ * CallRefusedError or NodeError.
  */
-async function readRowsById(
-  request: RowsRequest | ChangesRequest,
+export async function answerReads(
+  reads: readonly EmulatedRead[],
   openReader: OpenTableReader,
-): Promise<RowsReply> {
-  if (!('ids' in request)) throw new CallRefusedError(`The nodes do not record changes: ${addRoleAdvice}`);
-  const reader = await openReader(request);
+): Promise<readonly EncodedAnswer[]> {
+  const answers: EncodedAnswer[] = [];
+  let bytes = 0;
+  while (answers.length < reads.length && bytes < maxFrameLength) {
+    const nextReads = reads.slice(answers.length, answers.length + maxInFlight.reads);
+    const nextAnswers = await Promise.all(nextReads.map((read) => answerRead(read, openReader)));
+    for (const answer of nextAnswers) {
+      answers.push(answer);
+      bytes += answer.bytes ?? 0;
+    }
+  }
+  return answers;
+}
+
+async function answerRead(read: EmulatedRead, openReader: OpenTableReader): Promise<EncodedAnswer> {
+  const reader = await openReader(read);
+  if (read.kind === 'rows') return readRowsById(read, reader);
+  if (read.kind === 'count') return countOrAggregate(read, reader);
+  if (read.merge === undefined) return readPage(read, reader);
+  return { ...describeBuckets(reader), results: [sortKeyIndexes(reader.table, read, read.merge.flat())] };
+}
+
+/** Applies no row-level rule: a read by ids carries no rule, because the caller (records/store/reader.ts) tests the rows itself. */
+async function readRowsById(request: RowsRequest, reader: TableReader): Promise<EncodedAnswer> {
   const { table } = reader;
 
   const keys = request.ids.map((id) => {
@@ -79,60 +84,43 @@ async function readRowsById(
     const values = [id].flat();
     return table.space.key.map((field, partNumber) => encodeKeyPart(values[partNumber], field));
   });
-  // No row has a key whose values do not fit their fields.
-  const remainingKeys = keys.filter((key) => !key.includes(undefined));
-
   const iterator = chooseEqualityIterator(table, table.primary);
-  const foundTuples: EncodedTuple[] = [];
-  while (remainingKeys.length > 0) {
-    const nextKeys = remainingKeys.splice(0, Math.min(maxInFlight.lookups, reader.rowsPerBatch));
-    const batches = await Promise.all(nextKeys.map((key) => reader.select({ index: 0, iterator, key }, 1)));
-    const tuples = batches.flatMap((batch) => batch.tuples);
-    foundTuples.push(...tuples.filter((tuple) => reader.isInBuckets(tuple)));
+  async function findTuple(key: EncodedTuple): Promise<EncodedTuple | null> {
+    // No row has a key whose values do not fit their fields.
+    if (key.includes(undefined)) return null;
+    const { tuples } = await reader.select({ index: 0, iterator, key }, 1);
+    return tuples.find((tuple) => reader.isInBuckets(tuple)) ?? null;
   }
-  return buildRowsReply(reader, foundTuples);
+
+  const tuples: (EncodedTuple | null)[] = [];
+  while (keys.length > 0) {
+    const nextKeys = keys.splice(0, Math.min(maxInFlight.lookups, reader.rowsPerBatch));
+    tuples.push(...(await Promise.all(nextKeys.map(findTuple))));
+  }
+  const toRow = createRowEncoder(reader, request.select);
+  const results = tuples.map((tuple) => tuple && toRow(tuple));
+  return { ...describeBuckets(reader), results, bytes: measureTuples(tuples) };
 }
 
-/** Reads one page for each scan (a request for a page). Omits the last pages if the reply gets too large; the caller requests them again. */
-async function readPages(
-  scans: readonly ScanRequest[],
-  openReader: OpenTableReader,
-): Promise<ReadReplies['records.pages']> {
-  const pages: RowsReply[] = [];
-  let bytes = 0;
-  while (pages.length < scans.length && bytes < maxFrameLength) {
-    const nextScans = scans.slice(pages.length, pages.length + maxInFlight.pages);
-    const nextPages = await Promise.all(nextScans.map((scan) => readPage(scan, openReader)));
-    for (const page of nextPages) {
-      pages.push(page);
-      bytes += page.bytes;
-    }
-  }
-  return { pages };
-}
-
-async function readPage(scan: ScanRequest, openReader: OpenTableReader) {
-  const reader = await openReader(scan);
+async function readPage(scan: ScanRequest, reader: TableReader): Promise<EncodedAnswer> {
   const { table, buckets } = reader;
-  // A scan with `merge` asks for no rows, only for the order of the keys that several shards have returned.
-  if (scan.merge)
-    return { ...buildRowsReply(reader, []), merged: sortKeyIndexes(table, scan, scan.merge.flat()) };
-
   const tuples = await readPageTuples(reader, addAccessRule(scan));
-  const page = { ...buildRowsReply(reader, tuples), ...reader.describeCost() };
+  const rows = tuples.map(createRowEncoder(reader, scan.select));
+  const answer = {
+    ...describeBuckets(reader),
+    results: [rows],
+    bytes: measureTuples(tuples),
+    ...reader.describeCost(),
+  };
   const isSharded = buckets !== null;
-  return isSharded ? { ...page, is_collated: hasCollatedOrder(table, scan) } : page;
+  return isSharded ? { ...answer, is_collated: hasCollatedOrder(table, scan) } : answer;
 }
 
-async function countOrAggregate(
-  request: CountRequest,
-  openReader: OpenTableReader,
-): Promise<ReadReplies['records.count']> {
-  const reader = await openReader(request);
+async function countOrAggregate(request: CountRequest, reader: TableReader): Promise<EncodedAnswer> {
   const { filter } = addAccessRule(request);
   if (request.groups === undefined) {
     const count = await countMatchingTuples(reader, filter);
-    return { ...describeBuckets(reader), count, ...reader.describeCost() };
+    return { ...describeBuckets(reader), results: [count], ...reader.describeCost() };
   }
 
   // The reply has partial groups, which the caller merges by their keys. So it is enough to turn each row into a group of its own.
@@ -144,7 +132,7 @@ async function countOrAggregate(
     const row = new Row(toWireRow(space, tuple));
     groups.push(toPartialGroup(row));
   }
-  return { ...describeBuckets(reader), groups, ...reader.describeCost() };
+  return { ...describeBuckets(reader), results: [groups], ...reader.describeCost() };
 }
 
 /**
@@ -160,11 +148,22 @@ function addAccessRule<Request extends NodeListRequest>(request: Request): Reque
 const describeBuckets = ({ buckets }: TableReader): { buckets?: string } =>
   buckets === null ? {} : { buckets: String(buckets) };
 
-function buildRowsReply(reader: TableReader, tuples: readonly EncodedTuple[]): RowsReply {
-  const rows = tuples.map((tuple) => toWireRow(reader.table.space, tuple));
+/** Returns a function that converts a tuple to the values of the fields in `select`, or of all fields. */
+function createRowEncoder(
+  { table: { space } }: TableReader,
+  select: readonly string[] | undefined,
+): (tuple: EncodedTuple) => readonly unknown[] {
+  const fields = select?.map((name) => findField(name, space));
+  return (tuple) => {
+    const row = toWireRow(space, tuple);
+    return fields?.map(({ index }) => row[index] ?? null) ?? row;
+  };
+}
+
+function measureTuples(tuples: readonly (EncodedTuple | null)[]): number {
   let bytes = 0;
   for (const tuple of tuples) {
-    for (const field of tuple) bytes += field?.length ?? 0;
+    for (const field of tuple ?? []) bytes += field?.length ?? 0;
   }
-  return { ...describeBuckets(reader), rows, bytes };
+  return bytes;
 }

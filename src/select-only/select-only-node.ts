@@ -2,18 +2,19 @@ import { findSpace, type Space } from '../records/model/space.js';
 import { NodeError } from '../tarantool/errors.js';
 import type { BucketStatus, ReportedDeclarationProblem } from '../tarantool/node-status.js';
 import { TarantoolNode, type TarantoolNodeOptions } from '../tarantool/node.js';
+import { getFunctionName } from '../tarantool/operations.js';
 import { protocolVersion } from '../tarantool/protocol-version.js';
 import type { Reply } from '../tarantool/reply.js';
 import { BucketCoverage } from './bucket-coverage.js';
 import { NodeCatalog, type NodeSession } from './node-catalog.js';
-import { answerReadCall, isReadCall, type OpenTableReader } from './read-functions.js';
+import { answerReads, isBatchRequest, type OpenTableReader } from './read-functions.js';
 import { addRoleAdvice, CallRefusedError, SelectSession, type NodeInfo } from './session.js';
 import { TableReader } from './table-reader.js';
 import { describeMissingIndexes } from './table.js';
 
 /*
  * The gateway normally calls stored functions that its Lua role provides on the nodes. In select-only mode, the nodes do not run
- * that role. The connection then emulates the functions that read, with SELECT requests, and rejects all other calls.
+ * that role. The connection then emulates the status and the operation `read`, with SELECT requests, and rejects all other calls.
  */
 
 interface NodeOpenerOptions {
@@ -82,9 +83,9 @@ class SelectOnlyNode extends TarantoolNode {
     const session = new SelectSession(this, deadlineAt);
     try {
       const result =
-        functionName === 'replicaset.status'
+        functionName === getFunctionName({ op: 'status' })
           ? await this.#emulateStatus(session)
-          : await this.#emulateRead([functionName, ...args], session);
+          : await this.#emulateRead(functionName, args[0], session);
       return { status: 'ok', ...result };
     } catch (error) {
       if (!(error instanceof CallRefusedError)) throw error;
@@ -93,11 +94,12 @@ class SelectOnlyNode extends TarantoolNode {
     }
   }
 
-  async #emulateRead(call: readonly unknown[], session: SelectSession): Promise<object> {
-    if (!isReadCall(call))
+  async #emulateRead(functionName: string, request: unknown, session: SelectSession): Promise<object> {
+    if (functionName === getFunctionName({ op: 'read_changes' }))
+      throw new CallRefusedError(`The nodes do not record changes: ${addRoleAdvice}`);
+    if (!isBatchRequest(request))
       throw new CallRefusedError(`The gateway can only read this cluster: ${addRoleAdvice}`);
-    const [_functionName, _request, freshness] = call;
-    const { consistency, bookmark } = freshness ?? {};
+    const { reads, consistency, bookmark } = request;
     // A bookmark names an earlier write that the read must see.
     if (consistency === 'linearizable' || bookmark !== undefined)
       throw new CallRefusedError(`The nodes serve neither LINEARIZABLE nor bookmarks: ${addRoleAdvice}`);
@@ -123,9 +125,9 @@ class SelectOnlyNode extends TarantoolNode {
       return new TableReader(tableOrProblem, { session, node, buckets });
     };
 
-    const result = await answerReadCall(call, openReader);
+    const answers = await answerReads(reads, openReader);
     await coverage.assertStillIntact(session);
-    return result;
+    return { answers };
   }
 
   /** Builds the reply of `replicaset.status`, and updates the inferred leader. */

@@ -45,10 +45,10 @@ export class BucketRouter {
     const map = new BucketMap(shards, bucketCount);
     this.map = map;
     this.home = {
-      read: (fn, args, options) =>
-        this.callBucketOwner(homeBucket, options, ({ replicaSet }) => replicaSet.read(fn, args, options)),
-      write: (fn, args, options) =>
-        this.callBucketOwner(homeBucket, options, ({ replicaSet }) => replicaSet.write(fn, args, options)),
+      read: (request, options) =>
+        this.callBucketOwner(homeBucket, options, ({ replicaSet }) => replicaSet.read(request, options)),
+      write: (request, options) =>
+        this.callBucketOwner(homeBucket, options, ({ replicaSet }) => replicaSet.write(request, options)),
       get view() {
         const homeShard = map.findOwner(homeBucket) ?? getFirstShard(shards);
         return homeShard.replicaSet.view;
@@ -124,7 +124,7 @@ export class BucketRouter {
     try {
       const deadlineAt = this.#clock.now() + refreshTimeoutMs;
       const options = { target: { kind: 'leader' }, deadlineAt, isBackground: true } as const;
-      const { buckets } = await shard.replicaSet.read('replicaset.status', [], options);
+      const { buckets } = await shard.replicaSet.read({ op: 'status' }, options);
       this.map.recordClaim(shard, asObject(buckets)['readable']);
     } catch {
       // The polls of the replica set report what is wrong with it.

@@ -22,7 +22,6 @@ export type Reply =
  */
 export function parseReply(value: unknown, node: string): Reply {
   if (!isObject(value)) throw createBadReplyError(node, `${describeType(value)} instead of a map`);
-  // The status and the code of this reply are meant for gateways of version 0.10.0.
   if (value['is_replaced'] === true)
     throw createReportedError({ ...value, code: 'RULES_REPLACED' }, { node, outcome: 'not-applied' });
   if (isOkOrRejected(value)) return value;
@@ -54,7 +53,7 @@ function createReportedError(
 ): NodeError {
   const { code, message } = value;
   const text = typeof message === 'string' ? message.slice(0, maxTextLength) : 'No message';
-  // The code in these two replies is TRY_AGAIN, which older gateways know.
+  // Two kinds of TRY_AGAIN say what the write waits for.
   if (value['pending_turn'] === true) return new NodeError('TURN_PENDING', { ...options, message: text });
   if (value['pending_constraint'] !== undefined)
     return new NodeError('CONSTRAINT_PENDING', { ...options, message: text });

@@ -4,6 +4,7 @@ import type { Clock } from '../base/clock.js';
 import { getErrorMessage } from '../base/errors.js';
 import { parseAs } from './node-status.js';
 import type { NodePhase, TarantoolNode } from './node.js';
+import { sendRequest } from './operations.js';
 
 interface TunnelOptions {
   /** The name of the node at the far end. */
@@ -99,9 +100,7 @@ export class Tunnel extends Duplex {
 
   async #callRelay(request: object): Promise<unknown> {
     const deadlineAt = this.#options.clock.now() + callTimeoutMs;
-    // Tunnels use the second argument of `replicaset.status`, because a function of their own would need a new grant in every existing
-    // config.yaml. The first argument is only for status polls.
-    const reply = await this.#relay.call('replicaset.status', [null, request], deadlineAt);
+    const reply = await sendRequest(this.#relay, { op: 'tunnel', ...request }, deadlineAt);
     if (reply.status === 'rejected') throw new Error(String(reply['message']));
     return reply;
   }

@@ -1,6 +1,7 @@
 import { beforeAll } from 'vitest';
 import { waitForSchema } from '../../tools/testkit/wait-for-schema.js';
 import { type TestCluster, useCluster, withSettings } from './cluster.js';
+import { type NodeRead, readOnNode } from './reads.js';
 import { type WriteRequest, writeRequest } from './writes.js';
 
 /** Declared fields from `id:unsigned city:string?`. `more` has their other keys, by name. */
@@ -22,14 +23,17 @@ export const existing = (fields: readonly object[], more: object = {}): object =
 export function callsTo(cluster: () => TestCluster, node: () => string) {
   const call = async (name: string, ...args: readonly unknown[]) =>
     Object(await cluster().call(node(), name, ...args));
+  const read = (nodeRead: NodeRead, options?: object) => readOnNode(cluster(), node(), nodeRead, options);
   const write = (operation: WriteRequest['operation'], space: string, operands: object) =>
     call('records.write', writeRequest(operation, operands, { space }));
   return {
     call,
     write,
     add: (space: string, ...rows: readonly (readonly unknown[])[]) => write('add', space, { rows }),
-    page: (scan: object) => call('records.pages', [{ descending: false, limit: 100, ...scan }]),
-    problems: async (): Promise<readonly string[]> => (await call('records.diagnosis')).schema.problems,
+    read,
+    page: (scan: object) => read({ kind: 'page', descending: false, limit: 100, ...scan }),
+    problems: async (): Promise<readonly string[]> =>
+      (await call('records.diagnosis', { op: 'diagnose' })).schema.problems,
     run: (chunk: string, ...args: readonly unknown[]) => cluster().evaluate(node(), chunk, ...args),
   };
 }

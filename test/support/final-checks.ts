@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import { readPackageVersion } from '../../src/base/package-root.js';
 import type { Space } from '../../src/records/model/space.js';
 import { NodeError } from '../../src/tarantool/errors.js';
+import { isOutdated } from '../../src/tarantool/protocol-version.js';
 import type { Reply } from '../../src/tarantool/reply.js';
 import { findLogErrors } from '../../tools/testkit/log-errors.js';
 import type { PrivateCluster } from '../../tools/testkit/private-cluster.js';
@@ -37,6 +38,7 @@ export async function expectRequestsToWork(cluster: PrivateCluster): Promise<voi
     await waitFor(`${name} serves every kind of request after the test`, async () => {
       const leader = (await statuses()).find(({ writable }) => writable);
       if (leader === undefined) throw new Error('It has no leader');
+      if (isOutdated(leader)) return true;
       const call: Call = (fn, ...args) => cluster.call(leader.name, fn, ...args);
       await read(call, spaces.slice(0, 3));
       await writeAndFollow(call);
@@ -64,11 +66,12 @@ function unlessUnsupported(error: unknown): null {
 
 async function read(call: Call, spaces: readonly Space[]): Promise<void> {
   for (const consistency of ['any', 'leader', 'linearizable']) {
-    await call('records.pages', [], { consistency });
+    const send = (...reads: readonly object[]) => call('records.pages', { op: 'read', reads, consistency });
+    await send();
     for (const { name: space, key } of spaces) {
-      const page = { space, order: key[0].name, descending: false, limit: 1 };
-      await call('records.get', { space, ids: [] }, { consistency }).catch(unlessUnsupported);
-      await call('records.pages', [page], { consistency }).catch(unlessUnsupported);
+      const page = { kind: 'page', space, order: key[0].name, descending: false, limit: 1 };
+      await send({ kind: 'rows', space, ids: [] }).catch(unlessUnsupported);
+      await send(page).catch(unlessUnsupported);
     }
   }
 }
@@ -80,7 +83,7 @@ async function writeAndFollow(call: Call): Promise<void> {
     space: undefined,
     operation: 'batch',
   });
-  const follow = (changes: object) => call('records.get', { space: 'employees', changes });
+  const follow = (range: object) => call('records.get', { op: 'read_changes', space: 'employees', ...range });
   const before = await follow({}).catch(unlessUnsupported);
   const add = writeRequest('add', { rows: [[null, 'Last', 'Last', 1]] });
   const added = await call('records.write', add).catch(unlessUnsupported);

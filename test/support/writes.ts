@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Reply } from '../../src/tarantool/reply.js';
+import { expiresIn } from '../../tools/testkit/node-clock.js';
 import type { TestCluster } from './cluster.js';
 
 /** A row to add. Without an id, the cluster generates one. */
@@ -8,12 +9,13 @@ export type NewRow = readonly [id: number | null, name: string, position: string
 /** Maximum number of rows in one write. */
 const mostRows = 100;
 
-/** Argument of `records.write`. The defaults are the space `employees`, a new request id and a deadline in 10 s. */
+/** A request with the operation `write`. The defaults are the space `employees`, a new request id and a deadline in 10 s. */
 export interface WriteRequest {
+  readonly op: 'write';
   readonly space: string;
   readonly request_id: string;
-  /** Milliseconds, wall clock. */
-  readonly deadline: number;
+  /** See `expiresIn`. */
+  readonly expires_at: number;
   /** The only user that may repeat the request. Without it, every user may. */
   readonly repeatable_by?: string;
   readonly operation: 'add' | 'update' | 'remove';
@@ -26,9 +28,10 @@ export function writeRequest(
   changes: Partial<WriteRequest> = {},
 ): WriteRequest {
   return {
+    op: 'write',
     space: 'employees',
     request_id: randomUUID(),
-    deadline: Date.now() + 10_000,
+    expires_at: expiresIn(10_000),
     operation,
     arguments: operands,
     ...changes,

@@ -12,6 +12,7 @@ import { type Leadership, decideLeadership } from '../../replicaset/leadership.j
 import type { NodeView } from '../../replicaset/view.js';
 import { NodeError } from '../../tarantool/errors.js';
 import { TarantoolNode } from '../../tarantool/node.js';
+import { sendRequest } from '../../tarantool/operations.js';
 import { type NodeDiagnosis, parseNodeDiagnosis } from '../../tarantool/node-diagnosis.js';
 import { type NodeStatus, parseNodeStatus } from '../../tarantool/node-status.js';
 
@@ -178,20 +179,20 @@ export function connectToNodeOnce(
 
 /** Rejects if the node does not return its status. A failure of the diagnosis is a part of the reply. */
 async function fetchStatusAndDiagnosis(node: TarantoolNode, clock: Clock): Promise<NodeReply> {
-  const callAndMeasure = async (functionName: string) => {
+  const callAndMeasure = async (op: 'status' | 'diagnose') => {
     const sentAt = clock.now();
     const sentWallMs = clock.date().getTime();
-    const reply = await node.call(functionName, [], sentAt + timeoutMs);
+    const reply = await sendRequest(node, { op }, sentAt + timeoutMs);
     return { reply, sentWallMs, roundTripMs: clock.now() - sentAt };
   };
 
-  const statusCall = await callAndMeasure('replicaset.status');
+  const statusCall = await callAndMeasure('status');
   const status = parseNodeStatus(statusCall.reply);
 
   try {
-    let fastest = await callAndMeasure('records.diagnosis');
+    let fastest = await callAndMeasure('diagnose');
     for (let count = 1; count < clockSamples; count++) {
-      const sample = await callAndMeasure('records.diagnosis');
+      const sample = await callAndMeasure('diagnose');
       if (sample.roundTripMs < fastest.roundTripMs) fastest = sample;
     }
     const diagnosis = parseNodeDiagnosis(fastest.reply);

@@ -10,19 +10,19 @@ import {
   OverloadedError,
 } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
+import type { NodeRequest } from '../../tarantool/operations.js';
 import type { Reply } from '../../tarantool/reply.js';
 import { parseRows, type Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import type { FieldConditions } from '../query/filter.js';
 import type { Author, HistoryFilter } from '../query/history.js';
 import { parsePosition, type ChangeLogPosition } from '../query/position.js';
-import { buildCallArguments } from './declaration.js';
-import { buildRequestTarget, type RequestTarget } from './reads.js';
+import { buildRequestTarget } from './reads.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
 
 /*
- * Reads the change log of a space from the leader, through the key `changes` of `records.get`: read/changes.lua.
- * The log has one numbered entry for each changed row. The same call has a second use: it can test strings against filter
+ * Reads the change log of a space from the leader: read/changes.lua.
+ * The log has one numbered entry for each changed row. The leader also tests strings against filter
  * conditions, for a gateway that needs the node's collation to filter changes.
  */
 
@@ -77,11 +77,19 @@ export interface SegmentRequest {
 /** Asks whether a string would match filter conditions as the value of a field. */
 export type TextTest = readonly [field: string, conditions: FieldConditions, text: string];
 
-export interface ChangesRequest extends RequestTarget {
-  readonly changes: SegmentRequest | { readonly tests: readonly TextTest[] } | { readonly history: object };
-  /** Confirms that the gateway evaluates the row-level rules itself. */
-  readonly access?: true;
-}
+/** The keys of a request that depend on its operation. */
+type LogQuery =
+  | ({ readonly op: 'read_changes' } & SegmentRequest)
+  | { readonly op: 'search_changes'; readonly history: object }
+  | { readonly op: 'test_texts'; readonly tests: readonly TextTest[] };
+
+/** `buckets` is set for a log on a shard: see `RequestTarget`. */
+const buildLogRequest = (space: Space, query: LogQuery, buckets?: string | boolean): NodeRequest => ({
+  ...query,
+  ...buildRequestTarget(space),
+  hash: space.declarationHash,
+  ...(buckets && { buckets }),
+});
 
 /** The log of one space on one replica set. */
 export interface ChangeLogLocation {
@@ -151,7 +159,8 @@ const matchFields = z.object({ matches: z.array(z.boolean()).optional() });
 export const readLogSegment = async (
   log: ChangeLogLocation,
   request: SegmentRequest,
-): Promise<ChangeLogSegment> => parseSegment(log.space, await readLogWithRetries(log, request));
+): Promise<ChangeLogSegment> =>
+  parseSegment(log.space, await readLogWithRetries(log, { op: 'read_changes', ...request }));
 
 /** Reads the newest position of a log. Rejects like `ReplicaSet.read`, or if the node rejects the call. */
 export async function readChangeLogEnd(
@@ -159,8 +168,8 @@ export async function readChangeLogEnd(
   { space, buckets }: { readonly space: Space; readonly buckets?: string | true },
   options: ReplicaSetRequestOptions,
 ): Promise<{ readonly position: ChangeLogPosition; readonly buckets: string | undefined }> {
-  const request: ChangesRequest = { ...buildRequestTarget(space), changes: {}, ...(buckets && { buckets }) };
-  const reply = await readFromLeader(replicaSet, buildCallArguments(space, request), options);
+  const request = buildLogRequest(space, { op: 'read_changes' }, buckets);
+  const reply = await readFromLeader(replicaSet, request, options);
   const segment = parseSegment(space, reply);
   return { buckets: segment.buckets, position: segment.start };
 }
@@ -178,14 +187,10 @@ export async function readCursorKey(
   space: Space,
   options: ReplicaSetRequestOptions,
 ): Promise<CursorKey | null> {
-  const request: ChangesRequest = {
-    ...buildRequestTarget(space),
-    changes: {},
-    ...(space.shardingKey !== null && { buckets: true }),
-  };
-  const reply = await readFromLeader(replicaSet, buildCallArguments(space, request), options);
+  const request = buildLogRequest(space, { op: 'read_changes' }, space.shardingKey !== null);
+  const reply = await readFromLeader(replicaSet, request, options);
   assertAccepted(space, reply);
-  const key = parseReplyFields(keyFields, reply, 'records.get').cursor_key;
+  const key = parseReplyFields(keyFields, reply, 'read_changes').cursor_key;
   return key === undefined ? null : { secret: key.secret, acceptsUnsigned: key.accepts_unsigned };
 }
 
@@ -218,15 +223,11 @@ export async function searchLog(
 ): Promise<LogSearchResult> {
   const { since, until, ...conditions } = filter;
   const history = { ...conditions, ...range, from: since?.getTime(), to: until?.getTime() };
-  const request: ChangesRequest = {
-    ...buildRequestTarget(space),
-    changes: { history },
-    ...(isShard && { buckets: true }),
-  };
-  const reply = await readFromLeader(replicaSet, buildCallArguments(space, request), options);
+  const request = buildLogRequest(space, { op: 'search_changes', history }, isShard);
+  const reply = await readFromLeader(replicaSet, request, options);
 
   const { start, entries } = parseSegment(space, reply);
-  const { before, partial, entries: rawEntries } = parseReplyFields(searchFields, reply, 'records.get');
+  const { before, partial, entries: rawEntries } = parseReplyFields(searchFields, reply, 'search_changes');
   const changes = entries.map((entry, index) =>
     Object.assign(addTransactionAndAuthor(entry, rawEntries[index] ?? []), {
       isPartial: partial.includes(entry.number),
@@ -235,19 +236,19 @@ export async function searchLog(
   return { changes, before, start };
 }
 
-/** Reads for how many seconds the log of each space has all changes. Needs version 0.11. Rejects like `ReplicaSet.read`. */
+/** Reads for how many seconds the log of each space has all changes. Rejects like `ReplicaSet.read`. */
 export async function readLogReach(
   replicaSet: Pick<ReplicaSet, 'read'>,
   options: ReplicaSetRequestOptions,
 ): Promise<readonly { readonly space: string; readonly seconds: number }[]> {
-  const reply = await readFromLeader(replicaSet, [{ changes: { reach: true } }], options);
-  return parseReplyFields(reachFields, reply, 'records.get').reach.map(([space, seconds]) => ({
+  const reply = await readFromLeader(replicaSet, { op: 'measure_log_reach' }, options);
+  return parseReplyFields(reachFields, reply, 'measure_log_reach').reach.map(([space, seconds]) => ({
     space,
     seconds,
   }));
 }
 
-/** Adds the transaction and the author to a parsed entry. An entry that version 0.4 has written has neither in its raw `values`. */
+/** Adds the transaction and the author to a parsed entry. The raw `values` of a stored entry can lack both. */
 function addTransactionAndAuthor(
   entry: ChangeLogEntry,
   values: readonly unknown[],
@@ -277,9 +278,9 @@ export function parseTransactionTime(id: string): Date | null {
 
 const readFromLeader = (
   replicaSet: Pick<ReplicaSet, 'read'>,
-  args: readonly unknown[],
+  request: NodeRequest,
   options: ReplicaSetRequestOptions,
-) => replicaSet.read('records.get', args, { ...options, target: { kind: 'leader' } });
+) => replicaSet.read(request, { ...options, target: { kind: 'leader' } });
 
 /** The result of each string test. Undefined if the version of the node does not support such tests. */
 export type TextTestResults = readonly boolean[] | undefined;
@@ -290,8 +291,8 @@ export async function testTexts(
   tests: readonly TextTest[],
 ): Promise<TextTestResults> {
   try {
-    const reply = await readLogWithRetries(log, { tests });
-    return parseReplyFields(matchFields, reply, 'records.get').matches;
+    const reply = await readLogWithRetries(log, { op: 'test_texts', tests });
+    return parseReplyFields(matchFields, reply, 'test_texts').matches;
   } catch (error) {
     if (error instanceof NodeOutdatedError) return undefined;
     throw error;
@@ -304,13 +305,9 @@ export async function testTextsOnce(
   { space, tests }: { readonly space: Space; readonly tests: readonly TextTest[] },
   options: ReplicaSetRequestOptions,
 ): Promise<TextTestResults> {
-  const request: ChangesRequest = {
-    ...buildRequestTarget(space),
-    changes: { tests },
-    ...(space.shardingKey !== null && { buckets: true }),
-  };
-  const reply = await readFromLeader(replicaSet, buildCallArguments(space, request), options);
-  return parseReplyFields(matchFields, reply, 'records.get').matches;
+  const request = buildLogRequest(space, { op: 'test_texts', tests }, space.shardingKey !== null);
+  const reply = await readFromLeader(replicaSet, request, options);
+  return parseReplyFields(matchFields, reply, 'test_texts').matches;
 }
 
 /**
@@ -319,17 +316,13 @@ export async function testTextsOnce(
  */
 async function readLogWithRetries(
   { space, replicaSet, clock, isShard, signal, isReplaced }: ChangeLogLocation,
-  changes: ChangesRequest['changes'],
+  query: LogQuery,
 ): Promise<Reply> {
-  const request: ChangesRequest = {
-    ...buildRequestTarget(space),
-    changes,
-    ...(isShard && { buckets: true }),
-  };
+  const request = buildLogRequest(space, query, isShard);
   let refusedAt: number | undefined;
   for (;;) {
     try {
-      return await replicaSet.read('records.get', buildCallArguments(space, request), {
+      return await replicaSet.read(request, {
         target: { kind: 'leader' },
         deadlineAt: clock.now() + callTimeoutMs,
         signal,
@@ -362,7 +355,7 @@ function parseSegment(
   const { start, entries, buckets, erasures, bytes, columns } = parseReplyFields(
     segmentFields,
     reply,
-    'records.get',
+    'read_changes',
   );
   // The node reports only the total size, so each entry gets an equal share.
   const bytesPerEntry = Math.ceil(bytes / entries.length) + entryOverheadBytes;

@@ -6,21 +6,8 @@ import { listDeclaredSpaces, type Space, type SpaceField } from '../model/space.
 
 /*
  * Tells the nodes which declaration this gateway uses, so that they can serve gateways with different declarations during a release:
- * releases/gateways.lua. Nodes before version 0.5 ignore these arguments.
+ * releases/gateways.lua.
  */
-
-/**
- * Builds the arguments of a stored function that reads or writes a space. The third argument is the hash of the
- * declaration, if known.
- */
-export function buildCallArguments(
-  space: Space | undefined,
-  request: object,
-  options?: object,
-): readonly unknown[] {
-  if (space?.declarationHash !== undefined) return [request, options ?? null, space.declarationHash];
-  return options === undefined ? [request] : [request, options];
-}
 
 interface PollOptions {
   readonly needsOutline: boolean;
@@ -30,16 +17,16 @@ interface PollOptions {
 }
 
 /**
- * Builds the arguments of a status poll, which carry the hash of the declaration and the version of the package. A node
+ * Builds the fields of a status poll, which carry the hash of the declaration and the version of the package. A node
  * that does not know the hash asks for an outline (`needsOutline`): the names and references of the declared spaces and fields.
  */
-export function buildPollArguments(
+export function buildPollFields(
   spaces: readonly Space[],
   { needsOutline, isCommand = false, served }: PollOptions,
-): readonly unknown[] {
+): object {
   // All spaces of a declaration have the same hash.
   const hash = spaces[0]?.declarationHash;
-  if (hash === undefined) return [];
+  if (hash === undefined) return {};
   const variant = spaces[0]?.declarationVariant;
   const poll = {
     hash,
@@ -49,14 +36,14 @@ export function buildPollArguments(
     ...(isCommand && { is_command: true }),
     ...served,
   };
-  if (!needsOutline) return [poll];
+  if (!needsOutline) return poll;
 
   const outline = listDeclaredSpaces(spaces).map(outlineSpace);
-  return [{ ...poll, outline }];
+  return { ...poll, outline };
 }
 
-/** The arguments of the status poll with which a command begins each connection: releases/refusals.lua. */
-export const commandGreeting: readonly unknown[] = [null, null, null, true];
+/** The status poll with which a command begins each connection: releases/refusals.lua. */
+export const commandGreeting = { op: 'status', is_command: true } as const;
 
 const outlineSpace = (space: Space) => ({
   ...encodeNames(space),

@@ -3,8 +3,9 @@ import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/repl
 import type { Reply } from '../../tarantool/reply.js';
 import { partialGroupsSchema } from './groups.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
+import type { WriteRequest } from './writes.js';
 
-/* The call of `records.write` with the key `dry_run`: write/dry_runs.lua. */
+/* A write with the key `dry_run`: write/dry_runs.lua. */
 
 export const answerSchema = z.object({
   /** What the commit compares: a count or a digest. */
@@ -34,11 +35,10 @@ export type DryRunReply = z.output<typeof replySchema>;
 /** A dry run changes nothing, so it is retried like a read, and its outcome is never unknown. */
 export const callDryRun = (
   replicaSet: Pick<ReplicaSet, 'read'>,
-  args: readonly unknown[],
+  request: WriteRequest,
   { deadlineAt, signal = null }: ReplicaSetRequestOptions,
 ): Promise<Reply> =>
-  replicaSet.read('records.write', args, { deadlineAt, signal, target: { kind: 'leader' }, isDryRun: true });
+  replicaSet.read(request, { deadlineAt, signal, target: { kind: 'leader' }, isDryRun: true });
 
 /** Parses a reply with the status `ok`. @throws TypeError for a malformed reply */
-export const parseDryRunReply = (reply: Reply): DryRunReply =>
-  parseReplyFields(replySchema, reply, 'records.write');
+export const parseDryRunReply = (reply: Reply): DryRunReply => parseReplyFields(replySchema, reply, 'write');

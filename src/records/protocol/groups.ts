@@ -7,7 +7,7 @@ import { isFloat } from '../values/field-types.js';
 import { computePeriodNumber, type TimeZoneOffsets, type Period } from '../values/periods.js';
 
 /*
- * The wire format of an aggregation (GROUP BY): the key `groups` in the request and the reply of `records.count`.
+ * The wire format of an aggregation (GROUP BY): the key `groups` in the request and the answer of a count.
  * Each reply covers only some rows, so its groups are partial, and the gateway merges them. The node side is
  * read/groups.lua.
  */

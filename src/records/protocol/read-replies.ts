@@ -3,11 +3,11 @@ import { asObject } from '../../base/json.js';
 import type { Row } from '../model/row.js';
 import type { ChangeLogPosition, LogEndStamp } from '../query/position.js';
 import type { MissingIndex } from '../query/read.js';
-import { partialGroupsSchema, type PartialGroup } from './groups.js';
+import type { PartialGroup } from './groups.js';
 import { columnsSchema, listSchema } from './replies.js';
 
 /*
- * The replies of the stored functions that read: their wire formats, and what the store gets for one row or list.
+ * The reply to the operation `read`: its wire format, and what the store gets for one row or list.
  *
  * - A "budget" is the number of rows that a node may examine for a read.
  * - A "batch" is a call with several reads. Each of these reads can ask for many rows by id, or for the same list under many
@@ -16,101 +16,66 @@ import { columnsSchema, listSchema } from './replies.js';
  *   for longer.
  */
 
-/** The ranges of buckets that a reply covers. Absent unless the request had `buckets`. */
-const buckets = z.string().optional();
-const bytes = z.number().default(0);
-/** A hash of each row, if the read has asked for digests. */
-const digests = z.array(z.string()).optional();
-/** The ends of the requested change logs when the node began the reply (`first`) and finished it (`last`). */
-const stamp = z.object({ first: z.array(z.number()), last: z.array(z.number()) }).optional();
-/** Names the moment of a list that is incomplete, or whose request has `hold`. Older nodes omit it. */
-const moment = z.string().optional();
-export const rowsFields = z.compile(
-  z.object({ buckets, bytes, columns: columnsSchema, digests, stamp, rows: listSchema }),
-);
-/** Null for a space that needs a call of its own. */
-export const rowsOfSpacesFields = z.compile(z.object({ spaces: z.array(rowsFields.nullable()) }));
 const indexAdvice = z.object({
   space: z.string(),
   fields: z.array(z.string()).default([]),
   is_order: z.boolean().default(false),
 });
+
 /** The keys that report how much work a read took. A rejection can have these keys too. */
 export const workFields = z.object({
-  /** The number of examined rows. With a budget, only the rows that are charged to the budget. */
+  /** The number of examined rows and index lookups. */
   examined: z.number().default(0),
-  /**
-   * All work of a read with a budget: the examined rows and the index lookups, whether or not they are charged to the budget.
-   * Nodes before version 0.5 send neither `steps` nor `missing_index`.
-   */
-  steps: z.number().optional(),
   missing_index: indexAdvice.optional(),
   plan: z.string().optional(),
-  /** Replaces the result if the budget is spent. */
-  too_expensive: indexAdvice
-    .extend({ can_index: z.boolean().default(false), words: z.enum(['common', 'unindexed']).optional() })
-    .nullish(),
 });
-const listFields = workFields.extend({
-  buckets,
-  stamp,
-  moment,
-  /** The key at which the node has stopped. Null if it has reached the end. */
-  scanned_to: listSchema.nullable().default(null),
-});
-export const countFields = listFields.extend({
-  key_fields: z.string().optional(),
-  count: z.number().optional(),
-  groups: partialGroupsSchema.optional(),
-});
-const pageFields = listFields.extend({
-  bytes,
-  columns: columnsSchema,
-  digests,
-  rows: listSchema.optional(),
-  /** True if the order uses a collation, so that only a node can compare the keys of this page. */
-  is_collated: z.boolean().nullish(),
-  /** True if the page begins at the `offset` of its request. */
-  has_skipped: z.boolean().nullish(),
-  /**
-   * Replaces `rows` if the request only asks the node to `merge` lists of keys. Has the position of each key in the concatenated
-   * lists, in the sorted order of the keys.
-   */
-  merged: z.array(z.number()).optional(),
-});
-/** The ends of the change logs, by space. Empty in a reply from a node before version 0.4. */
-const positions = z.unknown().optional().transform(asObject);
-export const pagesFields = z.compile(z.object({ pages: z.array(pageFields).min(1), positions, stamp }));
 
-/** The wire format of the reply of each stored function. */
-export interface ReadReplies {
-  'records.get': z.input<typeof rowsFields>;
-  'records.pages': z.input<typeof pagesFields>;
-  'records.count': z.input<typeof countFields>;
-}
-
-const answerFields = z.object({
+const answerFields = workFields.extend({
   /** One result for each id or parent of the read, in their order. The list is shorter if the node has stopped early. */
   results: listSchema,
   /** The key at which the node has stopped. Set if the last result is incomplete. */
   scanned_to: listSchema.nullish(),
-  moment,
+  /** Names the moment of a list that is incomplete, or whose request has `hold`. */
+  moment: z.string().optional(),
   key_fields: z.string().optional(),
   /** True if the node has stopped because the next id or parent needs a long call. */
   is_deferred: z.boolean().nullish(),
   /** True if a long call has reached its timeout while it was working on the next id or parent. */
   is_timed_out: z.boolean().nullish(),
+  /** Replaces the result if the budget is spent. */
+  too_expensive: indexAdvice
+    .extend({ can_index: z.boolean().default(false), words: z.enum(['common', 'unindexed']).optional() })
+    .optional(),
+  /** Replaces the result of a linearizable list that does not fit one call. `max` is the value of that limit. */
+  exceeded: z.enum(['rows', 'bytes']).optional(),
+  max: z.number().optional(),
+  /** The examined rows that count against the budget. */
+  spent: z.number().optional(),
+  /** For each page: true if it begins at the `offset` of its request. */
   has_skipped: z.array(z.boolean()).nullish(),
+  /** True if the order uses a collation, so that only a node can compare the keys of this page. */
   is_collated: z.boolean().nullish(),
-  bytes,
-  examined: z.number().default(0),
+  /** A hash of each row, if the call has asked for digests. */
+  digests: z.array(z.string()).optional(),
+  bytes: z.number().default(0),
   seconds: z.number().default(0),
-  buckets,
+  /** The ranges of buckets that the answer covers. Absent unless the read had `buckets`. */
+  buckets: z.string().optional(),
   columns: columnsSchema,
-  missing_index: indexAdvice.optional(),
-  plan: z.string().optional(),
 });
-export const batchFields = z.compile(z.object({ answers: z.array(answerFields).min(1), positions, stamp }));
+
+export const batchFields = z.compile(
+  z.object({
+    answers: z.array(answerFields).min(1),
+    /** The ends of the change logs, by space. */
+    positions: z.unknown().optional().transform(asObject),
+    /** The ends of the requested change logs when the node began the reply (`first`) and finished it (`last`). */
+    stamp: z.object({ first: z.array(z.number()), last: z.array(z.number()) }).optional(),
+  }),
+);
+
+/** An answer as a node sends it. */
+export type EncodedAnswer = z.input<typeof answerFields>;
 
 /** The answer to one read of a batch. */
 export type BatchAnswer = z.output<typeof answerFields>;
@@ -132,7 +97,7 @@ export interface ListReply extends ShardReply {
   readonly scanned_to: readonly unknown[] | null;
   /** The token with which a further call sees the rows that this reply has seen. */
   readonly moment?: string | undefined;
-  /** Names the order of a count or groups that take several calls. Older nodes omit it. */
+  /** Names the order of a count or groups that take several calls. */
   readonly key_fields?: string | undefined;
   readonly examined: number;
   readonly missing_index?: MissingIndex | undefined;
@@ -144,6 +109,9 @@ export interface PageReply extends ListReply {
   readonly rows: readonly Row[];
   readonly is_collated?: boolean | null | undefined;
   readonly has_skipped?: boolean | null | undefined;
+  /**
+   * Replaces `rows` for the kind `merge`. Has the position of each key in the concatenated lists, in the sorted order of the keys.
+   */
   readonly merged?: readonly number[] | undefined;
   /** The end of the change log of this page's space. */
   readonly position: ChangeLogPosition | null;

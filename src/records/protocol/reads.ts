@@ -10,12 +10,11 @@ import type { Read } from '../query/read.js';
 import { buildGroupsRequest, type GroupsRequest } from './groups.js';
 
 /*
- * The requests of the stored functions that read: docs/protocol.md. A "list" is a page, a
+ * The requests of the operation `read`: docs/protocol.md. A "list" is a page, a
  * count or an aggregation; a node can stop it early, and the gateway then continues it with another call.
  */
 
 export const maxIdsPerCall = 500;
-export const maxPagesPerCall = 50;
 
 /**
  * A list whose filter or order can be expensive gets a "budget": the number of rows that the nodes may examine for it. With this
@@ -33,25 +32,22 @@ export interface RowsRequest extends RequestTarget {
   readonly ids: readonly Id[];
   /** Confirms that the gateway evaluates the row-level rules itself. Required for a space with rules. */
   readonly access?: true;
+  readonly select?: readonly string[];
 }
 
 export interface NodeListRequest<CursorKey = readonly unknown[]> extends RequestTarget {
   readonly filter: RowFilter;
-  /** The filter of the rows that row-level rules let the caller see. Nodes before version 0.5 refuse this key. */
+  /** The filter of the rows that row-level rules let the caller see. */
   readonly access?: RowFilter;
-  /** Nodes before version 0.7 refuse this key. */
   readonly derived?: readonly DerivedDefinition[];
-  /** The fields of each row. Outside a batch, it is set only if one of them is derived. */
+  /** The fields of each row. With digests, it is set only if one of them is derived. */
   readonly select?: readonly string[];
   /**
    * The key after which the list starts: a cursor, or `scanned_to` of the previous reply. Null starts at the first
    * row.
    */
   readonly after: CursorKey | null;
-  /**
-   * The number of rows that the node may still examine. Nodes before version 0.4 refuse the whole call if a
-   * request has a budget.
-   */
+  /** The number of rows that the node may still examine. */
   readonly budget?: number;
   /** `moment` of an earlier reply: the list sees the rows as they were then. */
   readonly moment?: string;
@@ -78,24 +74,28 @@ export interface ScanRequest<CursorKey = RowSortKey> extends NodeListRequest<Cur
   readonly offset?: number;
   /** Further spaces for which the reply reports the end of the change log, in `positions`. */
   readonly logs?: readonly string[];
-  /** Sorted lists of keys. If given, the node only merges these lists, and reads no rows. */
+  /** Only for the kind `merge`, which reads no rows: the sorted lists of keys that the node merges. */
   readonly merge?: readonly (readonly CursorKey[])[];
 }
 
 /** A request for a page whose `after` can also be the unparsed `scanned_to` of a reply. */
 export type NodePageRequest = ScanRequest<readonly unknown[]>;
 
-/** The options of a read call: how current the node must be, and what the reply must have besides its results. */
-export interface ReadCallOptions {
+/** The reads of one call, how current the node must be, and what the reply must have besides its results. */
+export interface BatchRequest<NodeRead = object> {
+  readonly op: 'read';
+  /** Of the gateway's declaration. */
+  readonly hash: string | undefined;
+  readonly reads: readonly NodeRead[];
   readonly consistency: Assurance;
   /** A write that the result must include. */
-  readonly bookmark?: { readonly request_id: string; readonly applied_at: number };
+  bookmark?: { readonly request_id: string; readonly applied_at: number };
   /** Asks for a hash of each row, by which a later write can verify that the row is unchanged. */
-  readonly digests?: true;
-  /** Only for a batch of reads: lets the node scan for this many seconds, instead of stopping each read after a few milliseconds. */
-  readonly timeout?: number;
+  digests?: true;
+  /** Lets the node scan for this many seconds, instead of stopping each read after a few milliseconds. */
+  timeout?: number;
   /** The spaces for which the reply must tell where their change logs end. */
-  readonly logs?: readonly string[];
+  logs?: readonly string[];
 }
 
 /**

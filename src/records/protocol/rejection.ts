@@ -45,13 +45,13 @@ import {
 } from './write-problems.js';
 
 /*
- * Converts a rejection by `records.write` to the error for the caller. A rejection consists of its first problem
+ * Converts the rejection of a write to the error for the caller. A rejection consists of its first problem
  * and any number of `others`. The `place` of a problem is the index of its step; each step of a write changes one
  * row.
  */
 
 const rejectionSchema = writeProblemSchema.extend({
-  /** The problems after the first. Older nodes report only the first. */
+  /** The problems after the first. */
   others: z.array(writeProblemSchema).default([]),
   /** The limit that the write has exceeded. */
   max: z.coerce.number().default(0),
@@ -73,8 +73,7 @@ const rejectionSchema = writeProblemSchema.extend({
 type Rejection = z.output<typeof rejectionSchema>;
 
 /** Parses a reply with the status `rejected`. @throws TypeError for a malformed reply */
-export const parseRejection = (reply: Reply): Rejection =>
-  parseReplyFields(rejectionSchema, reply, 'records.write');
+export const parseRejection = (reply: Reply): Rejection => parseReplyFields(rejectionSchema, reply, 'write');
 
 const limitErrorFactories: Readonly<Record<string, (max: number) => Error>> = {
   IDS_EXHAUSTED: () => new IdsExhaustedError(),

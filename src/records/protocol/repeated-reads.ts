@@ -42,8 +42,13 @@ export function parseRowsAndRecordDigests(
     fields !== undefined && Array.isArray(reply.rows)
       ? reply.rows.map(createPartialRowParser(space, fields))
       : parseRows(space, reply.rows, reply.columns);
-  reply.digests?.forEach((digest, index) => rows[index] && Row.setDigest(rows[index], digest));
+  recordDigests(rows, reply.digests);
   return rows;
+}
+
+/** Records the digest of each row for `digestReadResult`, if the reply has digests. */
+export function recordDigests(rows: readonly Row[], digests: readonly string[] | undefined): void {
+  digests?.forEach((digest, index) => rows[index] && Row.setDigest(rows[index], digest));
 }
 
 /**
@@ -70,7 +75,6 @@ type EncodedRead = ReturnType<typeof encodeKindAndRequest> & {
 export function encodeRepeatedRead(placed: PlacedRead | SeenRead): EncodedRead {
   const encoded: EncodedRead = encodeKindAndRequest(placed.read);
   if ('result' in placed) encoded.result = placed.result;
-  // Older nodes refuse this key.
   if (placed.stepCount > 0) encoded.step_count = placed.stepCount;
   return encoded;
 }
@@ -111,7 +115,7 @@ function listReadIds({ read, use }: SeenRead): readonly Id[] {
 function encodeKindAndRequest(read: Read) {
   if (read.kind === 'count' || read.kind === 'groups')
     return { kind: read.kind, request: buildCountRequest(read) };
-  // Nodes apply row-level rules and derived fields only to lists, so a read by id that has either is sent as a page of one row.
+  // A read by id that has a row-level rule or derived fields is sent as a page of one row.
   const isUnrestricted = (read.rule ?? everyRow) === everyRow;
   if (read.kind === 'row' && isUnrestricted && read.viewpoint === undefined)
     return { kind: read.kind, request: Object.assign(buildRequestTarget(read.space), { ids: [read.id] }) };

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { NodeOperation } from '../../tarantool/operations.js';
 import type { Reply } from '../../tarantool/reply.js';
 
 /* Schemas and validation that the replies of all stored functions share. */
@@ -16,10 +17,10 @@ export const columnsSchema = z.array(z.number()).optional();
  * Validates the reply of a stored function.
  * @throws TypeError that names the first invalid key. It omits the value, which can be personal data and would be logged.
  */
-export function parseReplyFields<T>(schema: z.ZodType<T>, reply: Reply, functionName: string): T {
+export function parseReplyFields<T>(schema: z.ZodType<T>, reply: Reply, op: NodeOperation): T {
   const { data, error } = schema.safeParse(reply);
   if (error === undefined) return data;
 
   const invalidPath = error.issues[0]?.path.filter((key) => typeof key === 'string');
-  throw new TypeError(`A reply of ${functionName} without a valid ${invalidPath?.join('.')}`);
+  throw new TypeError(`A reply to ${op} without a valid ${invalidPath?.join('.')}`);
 }

@@ -4,12 +4,11 @@ import { replyTooLargeCode } from '../../tarantool/connection.js';
 import { isRejected, type Reply } from '../../tarantool/reply.js';
 import { BytesExceededError, ReadNotRepeatableError } from '../model/errors.js';
 import type { Space } from '../model/space.js';
-import { buildCallArguments } from './declaration.js';
 import { answerSchema, type DryRunAnswer } from './dry-runs.js';
 import { parseRejection } from './rejection.js';
 import { parseReplyFields } from './replies.js';
 
-/* The call of `records.get` with the key `snapshot`: read/snapshots.lua. */
+/* The operation `read_snapshot`: read/snapshots.lua. */
 
 interface SnapshotRequest {
   /** Any of the spaces, for the hash of the declaration. */
@@ -23,11 +22,12 @@ const replySchema = z.compile(z.object({ answers: z.array(answerSchema) }));
 
 export function callSnapshot(
   replicaSet: Pick<ReplicaSet, 'read'>,
-  { space, ...request }: SnapshotRequest,
+  { space, snapshot: reads, ...placement }: SnapshotRequest,
   { deadlineAt, signal = null }: ReplicaSetRequestOptions,
 ): Promise<Reply> {
-  const args = buildCallArguments(space, request, { consistency: 'leader' });
-  return replicaSet.read('records.get', args, { deadlineAt, signal, target: { kind: 'leader' } });
+  const hash = space?.declarationHash;
+  const request = { op: 'read_snapshot', hash, reads, consistency: 'leader', ...placement } as const;
+  return replicaSet.read(request, { deadlineAt, signal, target: { kind: 'leader' } });
 }
 
 /** Returns an answer for each read. Throws the error for a rejection, or a TypeError for a malformed reply. */
@@ -36,5 +36,5 @@ export function parseSnapshotReply(reply: Reply): readonly DryRunAnswer[] {
     throw new BytesExceededError('replyBytes', parseRejection(reply).max);
   if (isRejected(reply, 'READ_NOT_REPEATABLE'))
     throw new ReadNotRepeatableError({ ...parseRejection(reply), followsWrites: false, codeKind: 'query' });
-  return parseReplyFields(replySchema, reply, 'records.get').answers;
+  return parseReplyFields(replySchema, reply, 'read_snapshot').answers;
 }

@@ -12,7 +12,7 @@ import {
   rowCountsSchema,
 } from './task-admin-calls.js';
 
-/* The requests about the queue of tasks, which go through `records.write`: records/tasks/calls.lua. */
+/* The operation `tasks`, with the requests about the queue of tasks: records/tasks/calls.lua. */
 
 export const encodeQueueLimits = ({ maxQueued, maxQueuedBytes }: QueueLimits) => ({
   max_rows: maxQueued,
@@ -24,7 +24,6 @@ const encodeTracking = ({ id, owner, lifetimeMs }: NewTracking) => ({ id, owner,
 const encodeNewTask = (task: NewTask) => ({
   kind: task.kind,
   args: task.argsJson,
-  // Older nodes refuse this key, `tracking` and `batch`.
   ...(task.hasEach && { has_each: true }),
   ...(task.tracking && { tracking: encodeTracking(task.tracking) }),
   ...(task.dueAtMs !== undefined && { due_at: task.dueAtMs }),
@@ -213,7 +212,6 @@ interface QueueArguments extends AdminArguments {
 const replySchemas = {
   wait: z.object({ has_work: z.boolean() }),
   claim: z.object({ tasks: z.array(claimedTaskSchema), has_read_changes: z.boolean() }),
-  /** Older nodes do not send `is_removed`. */
   renew: z.object({ has_lease: z.boolean(), is_removed: z.boolean().optional() }),
   fail: z.object({ has_lease: z.boolean(), has_given_up: z.boolean() }),
   schedule: z.object({ last_at: z.number(), now: z.number() }),
@@ -254,13 +252,14 @@ export function sendQueueRequest<Name extends QueueOperation>(
   request: QueueRequest<Name>,
   options: ReplicaSetRequestOptions,
 ): Promise<Reply> {
-  // An older node reads a deadline before the request. With one, it says that it lacks this request, instead of failing.
-  const unusedDeadline = { expires_at: 0 };
-  return replicaSet.read('records.write', [request, unusedDeadline], {
-    ...options,
-    target: { kind: 'leader' },
-    isBackground: true,
-  });
+  return replicaSet.read(
+    { op: 'tasks', ...request },
+    {
+      ...options,
+      target: { kind: 'leader' },
+      isBackground: true,
+    },
+  );
 }
 
 /** `replySchemas` under a mapped type, with which the compiler can infer the reply for a generic name. */
@@ -269,5 +268,5 @@ const parsers: { [Name in QueueOperation]: z.ZodType<QueueReply<Name>> } = reply
 /** @throws NotAvailableError if the node cannot have tasks, or TypeError for a malformed reply */
 export function parseQueueReply<Name extends QueueOperation>(name: Name, reply: Reply): QueueReply<Name> {
   if (reply.status === 'rejected') throw new NotAvailableError({ message: String(reply['message']) });
-  return parseReplyFields(parsers[name], reply, 'records.write');
+  return parseReplyFields(parsers[name], reply, 'tasks');
 }

@@ -40,7 +40,7 @@ export const writeProblemSchema = z.object({
    * refer to a row that the cascade would remove.
    */
   space: z.string().default(''),
-  /** For …_IN_USE: the space whose rows refer to the row that was to be removed. Older nodes do not send it. */
+  /** For …_IN_USE: the space whose rows refer to the row that was to be removed. A stored outcome can lack it. */
   referrer: z.string().default(''),
   /** The index of the rejected step, or of the read whose result has changed. */
   place: z.number().nullish(),

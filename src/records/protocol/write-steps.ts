@@ -11,7 +11,7 @@ import {
 import type { StoredValue } from '../values/stored-value.js';
 
 /*
- * Encodes the steps of a write (one step changes one row) as an operation of the stored function `records.write`.
+ * Encodes the steps of a write (one step changes one row) as the `operation` and the `arguments` of a write.
  * A node stores a fingerprint of the request to recognize a retry, and a retry can reach a gateway or a node of
  * another version. So the encoding of a released kind of write must never change.
  */
@@ -31,8 +31,8 @@ export interface EncodedWrite extends EncodedOperation {
   /** Tells the node to leave the written rows out of the reply that it stores for retries. */
   readonly omits_rows?: true;
   /**
-   * The operation as the client has given it, before presets were filled in. The node computes the fingerprint from this operation, so
-   * that a retry matches a first attempt through version 0.5. The node compares the presets separately.
+   * The operation as the client has given it, before presets were filled in. The node computes the fingerprint from this operation, as
+   * stored fingerprints require. The node compares the presets separately.
    */
   given?: EncodedOperation;
 }
@@ -121,7 +121,7 @@ const argumentEncoders: { readonly [Kind in StepKind]: (step: WriteStep<Kind>) =
   add: ({ values }) => ({ rows: [withoutTrailingNulls(values)] }),
   update: ({ id, changes, increment, expected }) =>
     increment ? { id, changes, increment, expected } : { id, changes, expected },
-  // Older nodes refuse `expected`, even if it is empty.
+  // An empty `expected` would change stored fingerprints.
   remove: ({ id, expected }) => (Object.keys(expected).length > 0 ? { id, expected } : { id }),
   upsert: (step) => encodeUpserts([step]),
 };

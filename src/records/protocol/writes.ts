@@ -10,6 +10,7 @@ import type { FieldSet } from '../query/field-use.js';
 import type { Author } from '../query/history.js';
 import type { RowFilter } from '../query/filter.js';
 import type { SeenRead } from '../query/read.js';
+import type { TaskCompletion } from '../query/tasks.js';
 import {
   collectPresets,
   getCompletion,
@@ -17,6 +18,7 @@ import {
   type CodeWrite,
   type DryRunWrite,
   type ImportWrite,
+  type TrialWrite,
   type LeaderTurn,
   type ProbeWrite,
   type WriteAccess,
@@ -37,7 +39,7 @@ import {
 } from './write-steps.js';
 
 /*
- * The request and the successful reply of `records.write`: docs/protocol.md#recordswrite. A write is
+ * The request and the successful reply of the operation `write`: docs/protocol.md#writes. A write is
  * one transaction of steps, each of which changes one row. The node stores the "outcome" of a write, which is its reply,
  * under an idempotency key. A retry gets that outcome again.
  */
@@ -68,33 +70,52 @@ export interface WriteAttempt {
   readonly author: Author & { readonly declarationHash?: string | undefined };
 }
 
-export interface WriteRequest extends EncodedWrite {
-  readonly repeatable_by: string | null;
-  /** The idempotency key. */
-  readonly request_id: string;
-  /**
-   * The deadline in epoch milliseconds. It is only a fallback: the node prefers the deadline on its own monotonic clock, which
-   * `ReplicaSet` adds to the call.
-   */
-  readonly deadline: number;
+/** The keys of a request that depend on its mode. `Write` in query/write.ts explains those without a comment. */
+interface ModeKeys extends EncodedWrite {
   /** Asks only for the stored outcome of an earlier attempt. */
   is_probe?: true;
   /** Runs the checks of the write, but stores nothing. */
   is_trial?: true;
-  /** Set if a written space has constraints. A node that would not test them refuses this key. */
-  is_constrained?: true;
-  access?: EncodedAccess;
-  /** Older nodes refuse this key. */
-  authors?: Write['authors'];
-  /** Older nodes refuse this key. */
-  tasks?: ReturnType<typeof encodeWriteTasks>;
-  /** Is stored with the outcome, and returned in each reply. Older nodes refuse this key. */
-  response?: string;
+  dry_run?: { readonly new_ids: readonly string[] };
+
   /** The reads that must still have the same results, for a serializable write. */
   reads?: readonly ReturnType<typeof encodeRepeatedRead>[];
-  /** Older nodes refuse this key, and `dry_run`. */
+  used_fields?: readonly ReturnType<typeof encodeUsedFields>[];
   transaction?: ReturnType<typeof encodeTransaction>;
-  dry_run?: { readonly new_ids: readonly string[] };
+  /** Is stored with the outcome, and returned in each reply. */
+  response?: string;
+  open_run?: DryRunWrite['openRun'];
+
+  tasks?: ReturnType<typeof encodeWriteTasks>;
+  task_starts?: ReturnType<typeof encodeTaskStarts>;
+  traversal_id?: TaskCompletion['traversalId'];
+  batch_rows?: TaskCompletion['batchRows'];
+
+  advances_ids?: true;
+  keeps_unchanged_authors?: true;
+  skips_transitions?: true;
+  completes_references?: true;
+}
+
+/** `ReplicaSet.write` adds the deadline. */
+export interface WriteRequest extends ModeKeys {
+  readonly op: 'write';
+  /** Of the gateway's declaration. */
+  readonly hash: string | undefined;
+  readonly repeatable_by: string | null;
+  /** The idempotency key. */
+  readonly request_id: string;
+  /** As the change log stores it. */
+  readonly author: readonly [subject: string, operation: string, taskDepth?: number];
+  /** The hashes of the values that come from the caller's token, by claim. A retry must have the same values. */
+  presets?: Readonly<Record<string, string>>;
+  /** Set if a written space has constraints. A node that would not test them refuses the write. */
+  is_constrained?: true;
+  access?: EncodedAccess;
+  authors?: Write['authors'];
+  turn?: ReturnType<typeof encodeTurn>;
+  closes_run?: WriteTransaction['openRunId'];
+  keeps_times?: true;
   /** The bucket that stores the outcome. Set only with sharding. */
   readonly bucket?: number;
   /** One finding for each step, or null if the node needs no findings. Set only with sharding. */
@@ -103,49 +124,85 @@ export interface WriteRequest extends EncodedWrite {
 
 const hasConstraints = ({ constraints }: Space): boolean => constraints.length > 0;
 
-export function buildWriteRequest(write: Write, attempt: WriteAttempt, deadline: number): WriteRequest {
+export function buildWriteRequest(write: Write, attempt: WriteAttempt): WriteRequest {
+  // All spaces have the same hash of the declaration, so any space will do. If the write changes no space, a read supplies one.
+  const anySpace = write.spaces[0] ?? getReads(write)[0]?.read.space;
   const request: WriteRequest = Object.assign(encodeByMode(write), {
+    op: 'write' as const,
+    hash: anySpace?.declarationHash ?? attempt.author.declarationHash,
     repeatable_by: attempt.repeatableBy,
     request_id: attempt.idempotencyKey,
-    deadline,
+    author: encodeAuthor(write, attempt.author),
   });
+
+  const presets = hashPresets(write);
+  if (presets.length > 0) request.presets = Object.fromEntries(presets);
   if (write.spaces.some(hasConstraints)) request.is_constrained = true;
   if (write.access !== undefined) request.access = encodeAccess(write.access);
   if (write.authors !== undefined) request.authors = write.authors;
+  if ('turn' in write && write.turn !== undefined) request.turn = encodeTurn(write.turn, write.reads);
+  if ('transaction' in write && write.transaction?.openRunId !== undefined)
+    request.closes_run = write.transaction.openRunId;
+  if ('keepsTimes' in write && write.keepsTimes) request.keeps_times = true;
   return request;
 }
-
-/** The keys of a request that depend on its mode. */
-type ModeKeys = EncodedWrite &
-  Pick<WriteRequest, 'is_probe' | 'is_trial' | 'tasks' | 'response' | 'reads' | 'transaction' | 'dry_run'>;
 
 function encodeByMode(write: Write): ModeKeys {
   if (write.mode === 'client') return encodeClientWrite(write);
   if (write.mode === 'code') return encodeCodeWrite(write);
-  if (write.mode === 'probe') return { ...encodeCodeWrite(write), is_probe: true };
+  if (write.mode === 'probe') return { ...encodeComputedWrite(write), is_probe: true };
   if (write.mode === 'dryRun') return encodeDryRun(write);
-  if (write.mode === 'import') return encodeImportSteps(write, write.digest);
-  // The identity of a trial does not matter, because no outcome is stored.
-  return { ...encodeImportSteps(write, 'trial'), is_trial: true };
+  if (write.mode === 'import') return encodeImport(write);
+  return encodeTrial(write);
 }
 
-function encodeCodeWrite(write: CodeWrite | ProbeWrite): ModeKeys {
+function encodeComputedWrite(write: CodeWrite | ProbeWrite): ModeKeys {
   const { reads, transaction, enqueued = [], completes, replay } = write;
   const keys: ModeKeys = encodeComputedSteps(write);
   if (replay?.kind === 'response' && replay.encoded !== undefined) keys.response = replay.encoded;
   if (enqueued.length > 0 || completes !== undefined) keys.tasks = encodeWriteTasks(enqueued, completes);
-  // Older nodes refuse `reads`, even an empty list.
-  if (reads.length > 0) keys.reads = reads.map(encodeRepeatedRead);
+  if (reads.length > 0) {
+    keys.reads = reads.map(encodeRepeatedRead);
+    keys.used_fields = reads.map(encodeUsedFields);
+  }
   if (transaction !== undefined) keys.transaction = encodeTransaction(transaction, write);
   return keys;
 }
 
+function encodeCodeWrite(write: CodeWrite): ModeKeys {
+  const { enqueued = [], completes } = write;
+  const keys = encodeComputedWrite(write);
+  const starts = encodeTaskStarts(enqueued);
+  if (starts.length > 0) keys.task_starts = starts;
+  if (completes?.traversalId !== undefined) keys.traversal_id = completes.traversalId;
+  if (completes?.batchRows !== undefined) keys.batch_rows = completes.batchRows;
+  return keys;
+}
+
 function encodeDryRun(write: DryRunWrite): ModeKeys {
-  const { reads, transaction, newIds } = write;
+  const { reads, transaction, newIds, openRun } = write;
   const keys: ModeKeys = encodeComputedSteps(write);
   if (reads.length > 0) keys.reads = reads.map(encodeRepeatedRead);
   keys.transaction = encodeTransaction(transaction, write);
   keys.dry_run = { new_ids: newIds.map(({ name }) => name) };
+  if (openRun !== undefined) keys.open_run = openRun;
+  return keys;
+}
+
+function encodeImport(write: ImportWrite): ModeKeys {
+  const keys: ModeKeys = encodeImportSteps(write, write.digest);
+  if (write.advancesIds) keys.advances_ids = true;
+  if (write.keepsUnchangedAuthors) keys.keeps_unchanged_authors = true;
+  if (write.skipsTransitions) keys.skips_transitions = true;
+  if (write.completesReferences) keys.completes_references = true;
+  return keys;
+}
+
+function encodeTrial(write: TrialWrite): ModeKeys {
+  // The identity of a trial does not matter, because no outcome is stored.
+  const keys: ModeKeys = encodeImportSteps(write, 'trial');
+  keys.is_trial = true;
+  if (write.skipsTransitions) keys.skips_transitions = true;
   return keys;
 }
 
@@ -169,25 +226,11 @@ const maxSubjectLength = 256;
 /** In place of the depth of a task: records/tasks/change_tasks.lua. */
 const skippedDepth = -1;
 
-/** Builds the argument list of `records.write`. Older nodes ignore the last two arguments, `author` and `extras`. */
-export function buildWriteArguments(
-  write: Write,
-  request: WriteRequest,
-  { subject, operation, skipsTasks, declarationHash: hashOfAuthor }: WriteAttempt['author'],
-): readonly unknown[] {
-  // All spaces have the same hash of the declaration, so any space will do. If the write changes no space, a read supplies one.
-  const anySpace = write.spaces[0] ?? getReads(write)[0]?.read.space;
-  const declarationHash = anySpace?.declarationHash ?? hashOfAuthor ?? null;
-  // `ReplicaSet` replaces this argument with the deadline on the node's clock.
-  const options = null;
-  const author: unknown[] = [subject.slice(0, maxSubjectLength), operation];
+function encodeAuthor(write: Write, { subject, operation, skipsTasks }: Author): WriteRequest['author'] {
+  const storedSubject = subject.slice(0, maxSubjectLength);
   const completion = getCompletion(write);
-  if (completion !== undefined) author.push(completion.depth);
-  else if (skipsTasks === true) author.push(skippedDepth);
-  const args = [request, options, declarationHash, author];
-
-  const extras = encodeExtras(write);
-  return Object.keys(extras).length > 0 ? [...args, extras] : args;
+  if (completion !== undefined) return [storedSubject, operation, completion.depth];
+  return skipsTasks === true ? [storedSubject, operation, skippedDepth] : [storedSubject, operation];
 }
 
 /** 96 bits in Base64. */
@@ -203,33 +246,12 @@ const hashPreset = (value: StoredValue): string =>
     .digest('base64')
     .slice(0, presetHashLength);
 
-function encodeExtras(write: Write): object {
+function hashPresets(write: Write): readonly (readonly [claim: string, hash: string])[] {
   const presets = 'presets' in write ? write.presets : collectPresets(write.steps);
-  const hashesByClaim = Array.from(presets, ([claim, value]) => [claim, hashPreset(value)]);
-  // The issuer is compared like a preset. In the fingerprint, it would make a retry differ from an attempt through version 0.7.0.
+  const hashesByClaim = Array.from(presets, ([claim, value]) => [claim, hashPreset(value)] as const);
+  // The issuer is compared like a preset. It is not a part of stored fingerprints.
   if (write.issuer !== undefined) hashesByClaim.push(['$issuer', hashPreset(write.issuer)]);
-  const verifiesReads = (write.mode === 'code' || write.mode === 'probe') && write.reads.length > 0;
-  const closedRunId = 'transaction' in write ? write.transaction?.openRunId : undefined;
-  return {
-    ...(verifiesReads && { used_fields: write.reads.map(encodeUsedFields) }),
-    ...(hashesByClaim.length > 0 && { presets: Object.fromEntries(hashesByClaim) }),
-    ...(closedRunId !== undefined && { closes_run: closedRunId }),
-    ...('turn' in write && write.turn !== undefined && { turn: encodeTurn(write.turn, write.reads) }),
-    ...(write.mode === 'dryRun' && write.openRun !== undefined && { open_run: write.openRun }),
-    ...('keepsTimes' in write && write.keepsTimes && { keeps_times: true }),
-    ...(write.mode === 'code' && encodeTaskExtras(write)),
-    ...(write.mode === 'import' && encodeImportExtras(write)),
-    ...(write.mode === 'trial' && write.skipsTransitions && { skips_transitions: true }),
-  };
-}
-
-function encodeTaskExtras({ enqueued = [], completes }: CodeWrite): object {
-  const starts = encodeTaskStarts(enqueued);
-  return {
-    ...(starts.length > 0 && { task_starts: starts }),
-    ...(completes?.traversalId !== undefined && { traversal_id: completes.traversalId }),
-    ...(completes?.batchRows !== undefined && { batch_rows: completes.batchRows }),
-  };
+  return hashesByClaim;
 }
 
 const encodeFieldSet = (fields: FieldSet) => fields === 'all' || [...fields];
@@ -248,13 +270,6 @@ const encodeTurn = (
   ...(holdsRows && { rows: encodeHeldRows(reads) }),
 });
 
-const encodeImportExtras = (write: ImportWrite): object => ({
-  ...(write.advancesIds && { advances_ids: true }),
-  ...(write.keepsUnchangedAuthors && { keeps_unchanged_authors: true }),
-  ...(write.skipsTransitions && { skips_transitions: true }),
-  ...(write.completesReferences && { completes_references: true }),
-});
-
 /** The row-level rules that the node evaluates during a write. */
 interface EncodedAccess {
   /** The filter of the rows that the caller can see, by space name. */
@@ -263,7 +278,7 @@ interface EncodedAccess {
   readonly write: readonly RowFilter[];
   /** The number of each step's rule in `write`, from 1. An upsert has two numbers: for an update, and for a new row. */
   readonly rows: readonly (number | readonly number[] | undefined)[];
-  /** For each step, its cases as numbers in `write`. Absent if no step has cases, because older nodes refuse the key. */
+  /** For each step, its cases as numbers in `write`. Absent if no step has cases. */
   readonly cases?: readonly (readonly UpdateCase<number>[])[];
 }
 
@@ -309,7 +324,7 @@ const writeReplySchema = z.compile(
 
 /** Parses a reply with the status `ok`. @throws TypeError for a malformed reply */
 export function parseWriteReply(reply: Reply, write: Write, requestId: string): CommittedWrite {
-  const fields = parseReplyFields(writeReplySchema, reply, 'records.write');
+  const fields = parseReplyFields(writeReplySchema, reply, 'write');
   // The outcome of an import is stored without rows.
   return {
     rows: write.mode === 'import' ? [] : parseWrittenRows(fields.rows, write, fields.columns),

@@ -32,6 +32,13 @@ export const leaderMode: ReadMode = { target: { kind: 'leader' }, assurance: 'le
 export const repeatableMode: ReadMode = { ...leaderMode, hasDigests: true };
 const linearizableMode: ReadMode = { ...leaderMode, assurance: 'linearizable' };
 
+/**
+ * True if a list in this mode must fit one call, or one transaction that repeats it. Such a list has a budget of examined rows. Any other
+ * list is limited by its deadline, and by its caller's share of the node's time.
+ */
+export const isBudgeted = ({ assurance, hasDigests }: ReadMode): boolean =>
+  hasDigests === true || assurance === 'linearizable';
+
 const maxStampedModes = 1_000;
 const stampedModes = new Map<string, ReadMode>();
 

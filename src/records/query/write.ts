@@ -264,7 +264,7 @@ interface CallerParts {
   readonly issuer?: string;
 }
 
-/** One call of `records.write`. */
+/** One request with the operation `write`. */
 export type Write = (ClientWrite | CodeWrite | ProbeWrite | DryRunWrite | ImportWrite | TrialWrite) &
   CallerParts;
 

@@ -1,7 +1,6 @@
 import { ClusterUnavailableError, NodeOutdatedError } from '../../replicaset/errors.js';
 import { Row } from '../model/row.js';
 import type { ListKind, ListReply, PageReply, RepliesByKind } from '../protocol/read-replies.js';
-import type { ReadMode } from '../query/read-mode.js';
 import { createLateReadError } from './late-reads.js';
 import type { StoreOperation } from './operation.js';
 import { createNextStep, type ReadStep } from './read-step.js';
@@ -30,11 +29,8 @@ export interface ListPart<Kind extends ListKind> {
  */
 export function assertCanContinue(
   last: ListReply,
-  mode: ReadMode,
   { operation, now }: { readonly operation: StoreOperation; readonly now: number },
 ): void {
-  // A linearizable read must come from one call, because several calls are not one snapshot. Only an older node stops it early.
-  if (mode.assurance === 'linearizable') throw new NodeOutdatedError(last.answeredBy);
   if (now >= operation.deadlineAt) throw createLateReadError(operation, last.missing_index);
 }
 

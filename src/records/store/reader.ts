@@ -1,5 +1,4 @@
 import type { Clock } from '../../base/clock.js';
-import { NodeOutdatedError } from '../../replicaset/errors.js';
 import { homeBucket, type BucketRouter } from '../../shards/bucket-router.js';
 import { MomentLostError } from '../model/errors.js';
 import type { Row } from '../model/row.js';
@@ -13,9 +12,8 @@ import {
   type ChangeLogPositions,
 } from '../query/position.js';
 import { withOrderFields } from '../query/projection.js';
-import type { ReadMode } from '../query/read-mode.js';
+import { isBudgeted, type ReadMode } from '../query/read-mode.js';
 import { toPageRead, selectsNoRows, type Read, type ReadKind, type ReadResults } from '../query/read.js';
-import { canReadBatches } from './batches/support.js';
 import { completeGroups, groupsPerSlice, mergePartialGroups } from './groups.js';
 import { Join } from './joins/join.js';
 import { NodeReach } from './joins/reach.js';
@@ -85,17 +83,17 @@ export class Reader {
 
   constructor(cluster: StoreCluster) {
     const { spaces, home, router, clock, isSelectOnly = false } = cluster;
-    this.#home = new ShardReader(home, { clock, target: {}, shardName: () => getHomeShardName(router) });
+    this.#home = new ShardReader(home, { clock, isSelectOnly, shardName: () => getHomeShardName(router) });
     this.judge = createTextJudge({ home, clock, isSelectOnly });
     this.#cluster = cluster;
-    this.#sharded = router && new ShardedReads(router, { clock });
+    this.#sharded = router && new ShardedReads(router, { clock, isSelectOnly });
     this.#reach = router !== null || isSelectOnly ? new NodeReach(spaces, { isSelectOnly }) : null;
   }
 
   read<Kind extends ReadKind>(read: Read<Kind>, operation: StoreOperation): Promise<ReadResults[Kind]>;
   read(read: Read, operation: StoreOperation): Promise<ReadResults[ReadKind]> {
     if (read.viewpoint === undefined) return this.#readAsOne(read, operation);
-    if (read.kind === 'row' && !canReadBatches(this.#cluster.home.view, read.mode))
+    if (read.kind === 'row' && this.#readsOnlyPlainRowsById(read.mode))
       return this.#readAsOne(toPageRead(read), operation).then(({ rows }) => rows[0] ?? null);
     const split = splitMaskedRead(read, { read: (part) => this.#readAsOne(part, operation) });
     if (split === null) return this.#readAsOne(read, operation);
@@ -129,6 +127,11 @@ export class Reader {
       result.then(end, end);
     }
     return result;
+  }
+
+  /** True if a row with relations in its rule, or with derived fields, must be read as a page. Only a list has a budget. */
+  #readsOnlyPlainRowsById(mode: ReadMode): boolean {
+    return isBudgeted(mode) || this.#cluster.isSelectOnly === true;
   }
 
   #findRow(read: Read<'row'>, step: ReadStep, operation: StoreOperation): Promise<Row | null> {
@@ -165,15 +168,11 @@ export class Reader {
       const { rows } = await this.read({ ...toPageRead(read), tally }, operation);
       return rows[0] ?? null;
     };
-    if (!canReadBatches(this.#cluster.home.view, read.mode)) return readAsPage();
+    if (this.#readsOnlyPlainRowsById(read.mode)) return readAsPage();
 
     const reach = this.#reach;
-    if (reach === null || reach.covers(read)) {
-      return this.#findRow(read, { tally, sendsRule: true }, operation).catch((error: unknown) => {
-        if (error instanceof NodeOutdatedError) return readAsPage();
-        throw error;
-      });
-    }
+    if (reach === null || reach.covers(read))
+      return this.#findRow(read, { tally, sendsRule: true }, operation);
 
     if (read.viewpoint !== undefined) {
       // A derived value can fail, and no error may tell of a hidden row.
@@ -309,8 +308,7 @@ export class Reader {
   ): (error: unknown) => Promise<ListResult> {
     return (error) => {
       const { restarts = 0 } = step;
-      // No linearizable list is ever continued.
-      const canRestart = restarts < maxRestarts && read.mode.assurance !== 'linearizable';
+      const canRestart = restarts < maxRestarts;
       // Only its owner can replace a shared moment.
       const needsNewMoment = error instanceof MomentLostError && read.sharedMoment === undefined;
       if (!canRestart || !(needsNewMoment || error instanceof ContinuationRefusedError)) throw error;
@@ -361,7 +359,7 @@ export class Reader {
     { step, operation }: StepScope,
   ): ListPart<Kind> {
     const resume: ListPart<Kind>['resume'] = async (nextStep) => {
-      assertCanContinue(result, read.mode, { operation, now: this.#cluster.clock.now() });
+      assertCanContinue(result, { operation, now: this.#cluster.clock.now() });
       const reply = await this.#home.read<Kind>(read, nextStep, operation);
       return [this.#toHomePart<Kind>(read, reply, { step: nextStep, operation })];
     };

@@ -1,40 +1,31 @@
 import type { Clock } from '../../base/clock.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../../replicaset/replica-set.js';
 import { createNoLeaderError, NodeOutdatedError } from '../../replicaset/errors.js';
-import { MomentLostError, ScanUnfinishedError } from '../model/errors.js';
+import { MomentLostError } from '../model/errors.js';
 import type { RepliesByKind } from '../protocol/read-replies.js';
 import type { Read, ReadKind } from '../query/read.js';
 import { BatchReader } from './batches/batch-reader.js';
-import { canReadBatches } from './batches/support.js';
-import { CustomCodeReader, type CustomCodeReaderOptions } from './custom-code-reader.js';
-import { createLateReadError, noteWait } from './late-reads.js';
 import type { StoreOperation } from './operation.js';
 import type { ReadStep } from './read-step.js';
 
-interface ReaderOptions extends CustomCodeReaderOptions {
+interface ReaderOptions {
+  readonly clock: Clock;
+  readonly isSelectOnly: boolean;
   readonly shardName: () => string;
 }
 
-/** Only the reply to a batch tells how long the node has worked. Any other call ends its scan well within this time. */
-const maxUnbatchedWorkMs = 250;
-
-/**
- * Sends the reads of one shard: through `BatchReader` if the nodes and the read support batches, otherwise through
- * `CustomCodeReader`. Each shard has its own reader, so that no read waits for a shard that it does not need.
- */
+/** Sends the reads of one shard. Each shard has its own reader, so that no read waits for a shard that it does not need. */
 export class ShardReader {
   readonly #replicaSet: Pick<ReplicaSetObserver, 'view'>;
   readonly #clock: Clock;
   readonly #shardName: () => string;
   readonly #batches: BatchReader;
-  readonly #customCode: CustomCodeReader;
 
   constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, options: ReaderOptions) {
     this.#replicaSet = replicaSet;
     this.#clock = options.clock;
     this.#shardName = options.shardName;
-    this.#customCode = new CustomCodeReader(replicaSet, options);
-    this.#batches = new BatchReader({ replicaSet, clock: options.clock, fallback: this.#customCode });
+    this.#batches = new BatchReader({ replicaSet, clock: options.clock, isSelectOnly: options.isSelectOnly });
   }
 
   /**
@@ -66,7 +57,7 @@ export class ShardReader {
   #send(read: Read, step: ReadStep, operation: StoreOperation): Promise<RepliesByKind[ReadKind]> {
     if (step.moment !== undefined)
       return this.#sendAtMoment(preferNode(read, step.moment.node), step, operation);
-    return this.#dispatch(read, step, operation);
+    return this.#batches.read(read, step, operation);
   }
 
   async #sendAtMoment(
@@ -75,33 +66,11 @@ export class ShardReader {
     operation: StoreOperation,
   ): Promise<RepliesByKind[ReadKind]> {
     try {
-      return await this.#dispatch(read, step, operation);
+      return await this.#batches.read(read, step, operation);
     } catch (error) {
       // A release has changed the order of a count.
       throw error instanceof NodeOutdatedError ? new MomentLostError() : error;
     }
-  }
-
-  #dispatch(read: Read, step: ReadStep, operation: StoreOperation): Promise<RepliesByKind[ReadKind]> {
-    const isBatched = step.merge === undefined && canReadBatches(this.#replicaSet.view, read.mode);
-    if (isBatched) return this.#batches.read(read, step, operation);
-
-    const sentAt = this.#clock.now();
-    const noteEnd = () => {
-      const now = this.#clock.now();
-      noteWait(operation, { now, waitedMs: now - sentAt - maxUnbatchedWorkMs, view: this.#replicaSet.view });
-    };
-    return this.#customCode.read(read, step, operation).then(
-      (reply) => {
-        noteEnd();
-        return reply;
-      },
-      (error: unknown) => {
-        noteEnd();
-        // The shared call does not know the waits of this operation.
-        throw error instanceof ScanUnfinishedError ? createLateReadError(operation) : error;
-      },
-    );
   }
 }
 

@@ -6,12 +6,7 @@ import { MutationOutcomeUnknownError } from '../model/errors.js';
 import type { Permissions } from '../model/permissions.js';
 import { callDryRun, parseDryRunReply, type DryRunReply } from '../protocol/dry-runs.js';
 import { toWriteError } from '../protocol/rejection.js';
-import {
-  parseWriteReply,
-  buildWriteRequest,
-  buildWriteArguments,
-  type WriteAttempt,
-} from '../protocol/writes.js';
+import { parseWriteReply, buildWriteRequest, type WriteAttempt } from '../protocol/writes.js';
 import type { DryRunWrite, Write, CommittedWrite } from '../query/write.js';
 import type { StoreCluster } from './reader.js';
 import type { ShardedWrites } from './sharded/sharded-writes.js';
@@ -30,24 +25,14 @@ export type Writer = (
  * Creates the writer that all callers share. Without sharding, `sharded` is null, and `home` is the only replica
  * set.
  */
-export function createWriter(
-  { home, clock }: Pick<StoreCluster, 'home' | 'clock'>,
-  sharded: ShardedWrites | null,
-): Writer {
+export function createWriter({ home }: Pick<StoreCluster, 'home'>, sharded: ShardedWrites | null): Writer {
   return async (write, attempt, { deadlineAt, signal = null }) => {
-    // `deadlineAt` is on the monotonic clock of this process, which means nothing to a node.
-    const wallClockDeadline = Math.floor(clock.date().getTime() + deadlineAt - clock.now());
-    const request = buildWriteRequest(write, attempt, wallClockDeadline);
+    const request = buildWriteRequest(write, attempt);
     const options = { deadlineAt, signal, idempotencyKey: attempt.idempotencyKey };
 
     let reply: Reply;
     try {
-      if (sharded === null) {
-        const args = buildWriteArguments(write, request, attempt.author);
-        reply = await home.write('records.write', args, options);
-      } else {
-        reply = await sharded.send(request, write, { ...options, author: attempt.author });
-      }
+      reply = await (sharded?.send(request, write, options) ?? home.write(request, options));
     } catch (error) {
       if (!(error instanceof OutcomeUnknownError)) throw error;
       throw new MutationOutcomeUnknownError(attempt.idempotencyKey, { cause: error });
@@ -70,15 +55,13 @@ export function createDryRunSender(
   { home }: Pick<StoreCluster, 'home'>,
   sharded: ShardedWrites | null,
 ): DryRunSender {
-  // A dry run has no author in the history, and no deadline on the node.
+  // A dry run has no author in the history.
   const author = { subject: '', operation: '' };
-  const deadline = 0;
   return async (write, permissions, { deadlineAt, signal = null }) => {
     const attempt = { idempotencyKey: randomUUID(), repeatableBy: null, permissions, author };
-    const request = buildWriteRequest(write, attempt, deadline);
-    const options = { deadlineAt, signal, author };
-    const reply = await (sharded?.send(request, write, options) ??
-      callDryRun(home, buildWriteArguments(write, request, author), options));
+    const request = buildWriteRequest(write, attempt);
+    const options = { deadlineAt, signal };
+    const reply = await (sharded?.send(request, write, options) ?? callDryRun(home, request, options));
     return reply.status === 'rejected'
       ? toWriteError(reply, { ...write, ...attempt })
       : parseDryRunReply(reply);

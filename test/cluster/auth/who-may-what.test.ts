@@ -10,6 +10,7 @@ import {
   readOnly,
   type,
 } from '../../support/fakes/iproto.js';
+import { readOnNode } from '../../support/reads.js';
 import { waitForReplication } from '../../support/replication.js';
 import { writeRequest } from '../../support/writes.js';
 
@@ -65,13 +66,13 @@ async function connect(name: string, user: 'gateway' | 'guest'): Promise<IprotoC
 
 /** The functions that the user gateway may call, each with arguments that change nothing. */
 const openFunctions: readonly (readonly [name: string, argument: unknown])[] = [
-  ['replicaset.status', null],
-  ['records.get', { space: 'employees', ids: [1] }],
-  ['records.pages', [{ space: 'employees', order: 'id', descending: false, limit: 1, filter: {} }]],
+  ['replicaset.status', { op: 'status' }],
+  ['records.get', { op: 'read_changes', space: 'employees' }],
+  ['records.pages', { op: 'read', reads: [{ kind: 'rows', space: 'employees', ids: [1] }] }],
   ['records.count', { space: 'employees', filter: {} }],
-  ['records.write', writeRequest('remove', { id: 1 }, { deadline: 0 })],
-  ['records.diagnosis', null],
-  ['replicaset.transfer_leadership', { to: 'absent', timeout: 1 }],
+  ['records.write', writeRequest('remove', { id: 1 }, { expires_at: 0 })],
+  ['records.diagnosis', { op: 'diagnose' }],
+  ['replicaset.transfer_leadership', { op: 'transfer_leadership', to: 'absent', timeout: 1 }],
 ];
 const isOpen = (name: string): boolean => openFunctions.some(([open]) => open === name);
 
@@ -108,11 +109,11 @@ const closedFunctions: readonly (readonly [name: string, ...args: unknown[]])[] 
   ['tonumber', '1'],
   ['election.vote', { term: 1_000_000, candidate: 'instance001' }],
   ['election.resign', {}],
-  ['replicaset.is_leader_down', 'instance001'],
-  ['replicaset.yield_candidacy', { candidate: 'instance001', term: 1 }],
-  ['replicaset.can_take_over', { leader: 'instance001' }],
-  ['replicaset.start_election', { leader: 'instance001', term: 1 }],
-  ['replicaset.is_transferring', { to: 'instance001', term: 1 }],
+  ['replicaset.is_leader_down', { op: 'is_leader_down', leader: 'instance001' }],
+  ['replicaset.yield_candidacy', { op: 'yield_candidacy', candidate: 'instance001', term: 1 }],
+  ['replicaset.can_take_over', { op: 'can_take_over', leader: 'instance001' }],
+  ['replicaset.start_election', { op: 'start_election', leader: 'instance001', term: 1 }],
+  ['replicaset.is_transferring', { op: 'is_transferring', to: 'instance001', term: 1 }],
   ['no.such.function'],
   ['', 'an empty name'],
 ];
@@ -265,8 +266,23 @@ test('a wrong password is refused', async () => {
   await expect(to.login('gateway', 'wrong')).rejects.toThrow('gateway may not log in');
 });
 
+test('a function of the gateway serves no operation of another function', async () => {
+  const request = { op: 'start_election', leader, term: 1 };
+  for (const fn of [
+    'replicaset.status',
+    'replicaset.transfer_leadership',
+    'records.pages',
+    'records.write',
+  ]) {
+    await expect(cluster().call(leader, fn, request)).rejects.toMatchObject({
+      code: 'UNSUPPORTED',
+      message: expect.stringContaining(`${fn} takes a map whose \`op\` is one of: `),
+    });
+  }
+});
+
 test('the refused requests changed neither the employees nor the leader and its term', async () => {
-  const count = await cluster().call(leader, 'records.count', { space: 'employees', filter: {} });
+  const count = await readOnNode(cluster(), leader, { kind: 'count', space: 'employees', filter: {} });
   expect(count).toMatchObject({ count: 2 });
   expect(await cluster().waitForLeader()).toBe(leader);
 });

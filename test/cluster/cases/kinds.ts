@@ -63,7 +63,9 @@ const schemaState = z.object({ version: z.number(), stored: z.unknown(), problem
 
 const waitForDiagnosis = (cluster: TestCluster, isReady: (state: z.infer<typeof schemaState>) => boolean) =>
   waitFor('the node has updated its schema', async () => {
-    const state = schemaState.parse((await cluster.call('a1', 'records.diagnosis'))['schema']);
+    const state = schemaState.parse(
+      (await cluster.call('a1', 'records.diagnosis', { op: 'diagnose' }))['schema'],
+    );
     if (!isReady(state)) throw new Error(JSON.stringify(state));
     return true;
   });

@@ -9,6 +9,7 @@ import { SeededRandom } from '../../../tools/testkit/random.js';
 import { follow, waitForList } from '../../support/changes.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
+import { readOnNode } from '../../support/reads.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* Events and their filters agree with lists, for every type, and for values as other programs store them. */
@@ -97,9 +98,8 @@ test('the gateway and the nodes agree on 1,000 random filters', async () => {
       return [graphqlName, { list, value: list[0], flag: random.next() < 0.5 }[operand]];
     });
   const select = async (filter: object, after: unknown = null): Promise<Row[]> => {
-    const scan = { space: 'samples', order: 'id', limit: 100, filter, after };
-    const reply = await cluster().call(node, 'records.pages', [scan]);
-    const [{ rows, scanned_to: scannedTo }] = Object(reply).pages;
+    const scan = { space: 'samples', order: 'id', limit: 10_000, filter, after };
+    const { rows, scanned_to: scannedTo } = await readOnNode(cluster(), node, { kind: 'page', ...scan });
     return [
       ...rows.map((row: unknown) => new Row(row)),
       ...(scannedTo ? await select(filter, scannedTo) : []),

@@ -138,10 +138,10 @@ test.each<[string, Adjust]>([
   'without %s, the roles add only their functions, read existing spaces, and say what they need',
   needs('Tarantool 3'),
   async (line, adjust) => {
-    const { add, call, expectUnchanged, problems } = await adoptShop(adjust);
+    const { add, expectUnchanged, problems, read: readOne } = await adoptShop(adjust);
     const refusal = { code: 'NOT_AVAILABLE', message: expect.stringContaining(line) };
     const read = (space: string, consistency: string) =>
-      call('records.get', { space, ids: [1] }, { consistency });
+      readOne({ kind: 'rows', space, ids: [1] }, { consistency });
     expect(await read('products', 'leader')).toMatchObject({ rows: [[1, 'Lamp']] });
     expect(await read('products', 'linearizable')).toMatchObject(refusal);
     expect(await read('notes', 'leader')).toMatchObject(refusal);

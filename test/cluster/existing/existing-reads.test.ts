@@ -17,7 +17,7 @@ const sales = Array.from({ length: 60 }, (_, i): Sale => [
   i % 2 === 0 ? 100 - i : null,
 ]);
 
-const { call, page, run } = useExistingSpaces(
+const { read, page, run } = useExistingSpaces(
   {
     memtx_sales: existing(fields, keys),
     vinyl_sales: existing(fields, { ...keys, read_only: true }),
@@ -49,11 +49,11 @@ const { call, page, run } = useExistingSpaces(
    end`,
 );
 
-/** All rows of a scan, in pages of two. */
+/** All rows of a scan, in as many calls as the node needs. */
 async function list(scan: object, after?: unknown): Promise<readonly (readonly unknown[])[]> {
-  const reply = await page({ ...scan, limit: 2, after });
+  const reply = await page({ ...scan, after });
   expect(reply).toMatchObject({ status: 'ok' });
-  const [{ rows, scanned_to: next }] = reply.pages;
+  const { rows, scanned_to: next } = reply;
   return next === undefined ? rows : [...rows, ...(await list(scan, next))];
 }
 const idsOf = async (scan: object) => (await list(scan)).map(([id]) => id);
@@ -67,17 +67,17 @@ describe.each(['memtx_sales', 'vinyl_sales', 'own_sales'])('%s', (space) => {
   });
 
   test('reads only the rows that the index has for a filter', async () => {
-    const { pages } = await page({
+    const answer = await page({
       space,
       order: 'total',
       filter: { city: { eq: 'Riga' }, total: { gte: 3 } },
     });
-    expect(pages).toMatchObject([{ examined: 2 }]);
+    expect(answer).toMatchObject({ examined: 2 });
   });
 
   test('finds rows by a composite id', async () => {
     const ids = [['s1', 0], ['s1', 99], ['s1'], [1, 's1']];
-    expect(await call('records.get', { space, ids })).toMatchObject({ rows: [sales[1]] });
+    expect(await read({ kind: 'rows', space, ids })).toMatchObject({ rows: [sales[1]] });
   });
 });
 
@@ -98,7 +98,7 @@ test('a hash index lists forwards; the refusal of the rest has the line that mak
   expect(await idsOf({ ...scan, filter: { user: { eq: 1 } } })).toEqual(['t1', 't3', 't5', 't7', 't9']);
   const filter = { $or: [{ token: { eq: 't2' } }, { user: { eq: 1 } }] };
   expect(await list({ ...scan, filter })).toHaveLength(6);
-  expect(await call('records.count', { space: 'sessions', filter })).toMatchObject({ count: 6 });
+  expect(await read({ kind: 'count', space: 'sessions', filter })).toMatchObject({ count: 6 });
   expect(await page({ ...scan, after: ['removed'] })).toMatchObject({ code: 'NOT_AVAILABLE' });
   const { message } = await page({ ...scan, descending: true });
   await run(message.replace('reading backwards needs an index: ', ''));
@@ -119,8 +119,7 @@ test('values of another type fail no list and match no comparison; undeclared va
 });
 
 test('selected values of another type are sent as in a whole row', async () => {
-  const read = { kind: 'page', space: 'things', order: 'id', limit: 10, select: ['size', 'data'] };
   const wholeRows = await list({ space: 'things', order: 'id' });
-  const { answers } = await call('records.pages', [read], {});
-  expect(answers[0].results).toEqual([wholeRows.map((row) => row.slice(1))]);
+  const { rows } = await page({ space: 'things', order: 'id', select: ['size', 'data'] });
+  expect(rows).toEqual(wholeRows.map((row) => row.slice(1)));
 });

@@ -24,7 +24,7 @@ const byType = Object.keys(keys).map((type) => [
   existing(fieldsOf(`data:any key:${type}`), { key: ['key'] }),
 ]);
 
-const { add, call, page, problems, run, write } = useExistingSpaces(
+const { add, call, page, problems, read, run, write } = useExistingSpaces(
   {
     ...Object.fromEntries(byType),
     users: existing(fieldsOf('id:unsigned email:string')),
@@ -63,11 +63,9 @@ test.each(Object.entries(keys))(
     const rows = [['false', id]];
     expect(await write('update', space, update)).toMatchObject({ rows });
     expect(await write('update', space, update)).toMatchObject({ code: expect.stringMatching(/_CHANGED$/) });
-    expect(await call('records.get', { space, ids: [id] })).toMatchObject({ rows });
-    expect(await page({ space, order: 'key', filter: { key: { eq: id } } })).toMatchObject({
-      pages: [{ rows }],
-    });
-    expect(await page({ space, order: 'key', after: [id] })).toMatchObject({ pages: [{ rows: [] }] });
+    expect(await read({ kind: 'rows', space, ids: [id] })).toMatchObject({ rows });
+    expect(await page({ space, order: 'key', filter: { key: { eq: id } } })).toMatchObject({ rows });
+    expect(await page({ space, order: 'key', after: [id] })).toMatchObject({ rows: [] });
     expect(await write('remove', space, { id })).toMatchObject({ rows });
   },
 );
@@ -93,7 +91,7 @@ test.each([
   [`require('uuid').new()`, 'a uuid'],
 ])('the value %s is not overwritten by its JSON', async (id, part) => {
   await run(`box.space.by_string:insert({${id}, ...})`, id);
-  const [[data]] = (await call('records.get', { space: 'by_string', ids: [id] })).rows;
+  const [[data]] = (await read({ kind: 'rows', space: 'by_string', ids: [id] })).rows;
   expect(await write('update', 'by_string', { id, changes: { data }, expected: { data } })).toMatchObject({
     code: 'INVALID_WRITE',
     message: expect.stringContaining(part),
@@ -184,10 +182,10 @@ test('a space with bucket_id is read only on a storage of vshard', async () => {
   expect(await add('shards', [1, 1])).toMatchObject({ status: 'ok' });
   await run(`box.schema.space.create('_bucket')`);
   expect(await write('remove', 'shards', { id: 1 })).toMatchObject({ code: 'NOT_AVAILABLE' });
-  expect(await call('records.get', { space: 'shards', ids: [1] })).toMatchObject({ rows: [[1, 1]] });
+  expect(await read({ kind: 'rows', space: 'shards', ids: [1] })).toMatchObject({ rows: [[1, 1]] });
 });
 
-const readChanges = (changes = {}) => call('records.get', { space: 'orders', changes });
+const readChanges = (range = {}) => call('records.get', { op: 'read_changes', space: 'orders', ...range });
 
 test('a space is recorded only while it is synchronous', needs('Tarantool 3'), async () => {
   expect(

@@ -5,7 +5,7 @@ import { NodeOutdatedError } from '../../../src/replicaset/errors.js';
 import type { OpenReplicaSet } from '../../../src/replicaset/open-replica-set.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
-import { readRows } from '../../support/reads.js';
+import { type NodeRead, readOnNode, readRows } from '../../support/reads.js';
 import { openTestReplicaSet } from '../../support/replica-set.js';
 import { waitForReplication } from '../../support/replication.js';
 import { add, write, writeRequest } from '../../support/writes.js';
@@ -27,8 +27,16 @@ afterAll(() => replicaSet.stop());
 
 const unsupported = { code: 'UNSUPPORTED', outcome: 'not-applied' };
 const employees = { space: 'employees' };
-const page = { ...employees, order: 'id', descending: false, after: null, limit: 1, filter: {} };
-const one = { ...employees, ids: [100] };
+const page: NodeRead = {
+  kind: 'page',
+  ...employees,
+  order: 'id',
+  descending: false,
+  after: null,
+  limit: 1,
+  filter: {},
+};
+const one: NodeRead = { kind: 'rows', ...employees, ids: [100] };
 const changeOfEmail = {
   ...employees,
   operation: 'update',
@@ -68,33 +76,28 @@ describe('a node rejects unknown fields', () => {
     expect(await readRows(cluster(), leader, [100, 101, 102])).toEqual([ada]);
   });
 
-  test.each<[what: string, fn: string, request: unknown, options?: object]>([
-    ['a key of a page', 'records.pages', [{ ...page, distinct: true }]],
-    ['an order', 'records.pages', [{ ...page, order: 'email' }]],
-    ['a field in a filter', 'records.pages', [{ ...page, filter: { email: { eq: 'x' } } }]],
-    ['a test in a filter', 'records.pages', [{ ...page, filter: { name: { ends_with: 'x' } } }]],
-    ['a test that another field has', 'records.pages', [{ ...page, filter: { salary: { contains: 1 } } }]],
-    ['a key of a count', 'records.count', { ...employees, filter: {}, distinct: true }],
-    ['a field in the filter of a count', 'records.count', { ...employees, filter: { email: { eq: 'x' } } }],
-    ['a key of a read by id', 'records.get', { ...one, fields: ['name'] }],
-    ['a space', 'records.get', { ...one, space: 'offices' }],
-    ['an option', 'records.get', one, { consistency: 'any', at: 7 }],
-    [
-      'an option of a bookmark',
-      'records.get',
-      one,
-      { bookmark: { request_id: 'x', applied_at: 1, term: 7 } },
-    ],
-    ['a consistency', 'records.get', one, { consistency: 'snapshot' }],
-  ])('in a read: %s', async (_, fn, request, options = {}) => {
-    await expect(cluster().call(leader, fn, request, options)).rejects.toMatchObject(unsupported);
+  test.each<[what: string, read: NodeRead, options?: object]>([
+    ['a key of a page', { ...page, distinct: true }],
+    ['an order', { ...page, order: 'email' }],
+    ['a field in a filter', { ...page, filter: { email: { eq: 'x' } } }],
+    ['a test in a filter', { ...page, filter: { name: { ends_with: 'x' } } }],
+    ['a test that another field has', { ...page, filter: { salary: { contains: 1 } } }],
+    ['a key of a count', { kind: 'count', ...employees, filter: {}, distinct: true }],
+    ['a field in the filter of a count', { kind: 'count', ...employees, filter: { email: { eq: 'x' } } }],
+    ['a key of a read by id', { ...one, fields: ['name'] }],
+    ['a space', { ...one, space: 'offices' }],
+    ['an option', one, { consistency: 'any', at: 7 }],
+    ['an option of a bookmark', one, { bookmark: { request_id: 'x', applied_at: 1, term: 7 } }],
+    ['a consistency', one, { consistency: 'snapshot' }],
+  ])('in a read: %s', async (_, read, options = {}) => {
+    await expect(readOnNode(cluster(), leader, read, options)).rejects.toMatchObject(unsupported);
   });
 });
 
 test('a write that an older leader does not support fails immediately, not at its deadline', async () => {
   const request = writeRequest('update', { id: 100, changes: { email: 'ada@example.org' } });
   const startedAt = systemClock.now();
-  const written = replicaSet.write('records.write', [request], { deadlineAt: startedAt + 60_000 });
+  const written = replicaSet.write(request, { deadlineAt: startedAt + 60_000 });
   await expect(written).rejects.toThrow(NodeOutdatedError);
   await expect(written).rejects.toMatchObject({ node: leader });
   expect(systemClock.now() - startedAt).toBeLessThan(10_000);
@@ -120,8 +123,11 @@ test('an idempotency key covers every field of its request', async () => {
 });
 
 const follower = () => cluster().names.find((name) => name !== leader) ?? '';
-const readOn = (name: string, fn: string) =>
-  replicaSet.read(fn, [one], { target: { kind: 'node', name }, deadlineAt: systemClock.now() + 30_000 });
+const readOn = (name: string) =>
+  replicaSet.read(
+    { op: 'read', reads: [one] },
+    { target: { kind: 'node', name }, deadlineAt: systemClock.now() + 30_000 },
+  );
 const grant = (fn: string) =>
   cluster().evaluate(leader, "box.schema.user.grant('gateway', 'execute', 'function', ...)", fn);
 // On Tarantool 3, box.schema.user.revoke leaves the grants of config.yaml.
@@ -130,13 +136,10 @@ const deleteGrant = `local user, func = box.space._user.index.name:get('gateway'
 const revoke = (fn: string) => cluster().evaluate(leader, deleteGrant, fn);
 
 describe('a function that cannot be called', () => {
-  test.each([
-    ['the node lacks it', 'records.search'],
-    ['config.yaml does not grant it', 'replicaset.is_leader_down'],
-  ])('is outdated if %s', async (_, fn) => {
-    await waitForReplication(cluster());
-    for (const node of [leader, follower()])
-      await expect(readOn(node, fn)).rejects.toMatchObject({ name: 'NodeOutdatedError', node });
+  test('is outdated if the node lacks it', async () => {
+    await cluster().evaluate(leader, "rawset(_G, 'kept_pages', records.pages) records.pages = nil");
+    await expect(readOn(leader)).rejects.toMatchObject({ name: 'NodeOutdatedError', node: leader });
+    await cluster().evaluate(leader, 'records.pages = kept_pages');
   });
 
   test('is outdated if the leader has made its grants, also for a transfer', async () => {
@@ -148,15 +151,15 @@ describe('a function that cannot be called', () => {
   });
 
   test('is waited for if the node has yet to replicate the grant', async () => {
-    await revoke('records.get');
+    await revoke('records.pages');
     await add(cluster(), leader, [[200, 'After', 'the revocation', 1]]);
     await waitForReplication(cluster());
     let calls = 0;
     const unsubscribe = replicaSet.onCall(() => (calls += 1));
-    const read = readOn(follower(), 'records.get');
+    const read = readOn(follower());
     await Promise.race([read, waitFor('the call is retried', () => calls > 15)]);
     unsubscribe();
-    await grant('records.get');
+    await grant('records.pages');
     expect(await read).toMatchObject({ status: 'ok' });
   });
 });

@@ -68,7 +68,9 @@ const invalidAt = (...path: readonly unknown[]) => ({ path, extensions: { code: 
 
 const waitForProblems = (count: number) =>
   waitFor(`there are ${count} problems`, async () => {
-    const reply = await cluster().call(await cluster().waitForLeader(), 'records.diagnosis');
+    const reply = await cluster().call(await cluster().waitForLeader(), 'records.diagnosis', {
+      op: 'diagnose',
+    });
     const problems: readonly string[] = Object(reply).schema.problems;
     return problems.length === count && problems;
   });

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { useCluster } from '../../support/cluster.js';
 import { employeesOn, waitForReplication } from '../../support/replication.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { readOnNode } from '../../support/reads.js';
 import { remove } from '../../support/writes.js';
 
 const cluster = useCluster();
@@ -155,8 +156,8 @@ test('the next leader creates an index, a function and a privilege that an older
   await cluster().evaluate(
     leader,
     `box.space.employees.index.salary:drop()
-     box.schema.user.revoke('gateway', 'execute', 'function', 'records.count', {if_exists = true})
-     box.schema.func.drop('records.count')`,
+     box.schema.user.revoke('gateway', 'execute', 'function', 'records.pages', {if_exists = true})
+     box.schema.func.drop('records.pages')`,
   );
   await cluster().kill(leader);
   await cluster().restart(leader);
@@ -164,17 +165,19 @@ test('the next leader creates an index, a function and a privilege that an older
   for (const name of cluster().names) {
     await waitFor(`${name} has the index, function and privilege`, async () => {
       const made = await cluster().evaluate(name, madeByUs);
-      const counted = await cluster().call(name, 'records.count', { ...employees, filter: {} });
+      const counted = await readOnNode(cluster(), name, { kind: 'count', ...employees, filter: {} });
       return 'employees.salary' in Object(made).indexes && counted.status === 'ok';
     });
   }
   const page = { ...employees, order: 'salary', descending: true, limit: 10, filter: {} };
-  expect(await cluster().call(next, 'records.pages', [page])).toMatchObject({ status: 'ok' });
+  expect(await readOnNode(cluster(), next, { kind: 'page', ...page })).toMatchObject({ status: 'ok' });
 });
 
 test('the role public has no rights in a new cluster; what others grant to it stays, and is reported', async () => {
   const leader = await cluster().waitForLeader();
-  expect(await cluster().call(leader, 'records.diagnosis')).toMatchObject({ public_rights: [] });
+  expect(await cluster().call(leader, 'records.diagnosis', { op: 'diagnose' })).toMatchObject({
+    public_rights: [],
+  });
   await cluster().evaluate(
     leader,
     `box.schema.func.create('shop_status')
@@ -182,7 +185,7 @@ test('the role public has no rights in a new cluster; what others grant to it st
   );
   await restartAll();
   for (const name of cluster().names) {
-    expect(await cluster().call(name, 'records.diagnosis')).toMatchObject({
+    expect(await cluster().call(name, 'records.diagnosis', { op: 'diagnose' })).toMatchObject({
       public_rights: [{ privileges: 'execute', object: 'function', name: 'shop_status' }],
       rights: expect.not.arrayContaining([expect.objectContaining({ name: 'shop_status' })]),
     });

@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import { expiresIn } from '../../../tools/testkit/node-clock.js';
 import { type TestCluster, useCluster } from '../../support/cluster.js';
 import { readRows } from '../../support/reads.js';
 import { employeesOn, waitForReplication } from '../../support/replication.js';
@@ -71,7 +72,7 @@ describe('a write is applied once', () => {
     await cluster().kill(leader);
     await cluster().restart(leader);
     leader = await cluster().waitForLeader();
-    expect(await write(cluster(), leader, { ...request, deadline: Date.now() + 10_000 })).toEqual(first);
+    expect(await write(cluster(), leader, { ...request, expires_at: expiresIn(10_000) })).toEqual(first);
     expect((await namesOf(cluster())).filter((name) => name === 'Handed on')).toHaveLength(1);
   });
 });
@@ -106,7 +107,7 @@ test('a request id with an owner is rejected for other users and without a user'
 test('`applied_at`, the order of bookmarks, rises across a failover to a node with a slower clock', async () => {
   const appliedAt = async (): Promise<number> => {
     const rows = [[null, 'In order', 'Worker', 1]];
-    const request = writeRequest('add', { rows }, { deadline: Date.now() + 310_000 });
+    const request = writeRequest('add', { rows }, { expires_at: expiresIn(310_000) });
     return Object(await write(cluster(), leader, request)).applied_at;
   };
   await cluster().evaluate(
@@ -124,10 +125,10 @@ test('`applied_at`, the order of bookmarks, rises across a failover to a node wi
 });
 
 describe('a write is not applied', () => {
-  test('past its deadline', async () => {
-    const request = writeRequest('add', { rows: [[701, 'Late', 'Worker', 1]] }, { deadline: Date.now() - 1 });
-    await expect(write(cluster(), leader, request)).rejects.toMatchObject({
-      code: 'DEADLINE_PASSED',
+  test('without a deadline', async () => {
+    const request = { ...writeRequest('add', { rows: [[701, 'Late', 'Worker', 1]] }), expires_at: null };
+    await expect(cluster().call(leader, 'records.write', request)).rejects.toMatchObject({
+      code: 'UNSUPPORTED',
       outcome: 'not-applied',
     });
     expect(await readRows(cluster(), leader, [701])).toEqual([]);
@@ -137,7 +138,7 @@ describe('a write is not applied', () => {
     const now = Number(await cluster().evaluate(leader, `return require('clock').monotonic()`));
     const request = writeRequest('add', { rows: [[701, 'Late', 'Worker', 1]] });
     await expect(
-      cluster().call(leader, 'records.write', request, { expires_at: now - 0.001 }),
+      cluster().call(leader, 'records.write', { ...request, expires_at: now - 0.001 }),
     ).rejects.toMatchObject({ code: 'DEADLINE_PASSED', outcome: 'not-applied' });
     expect(await readRows(cluster(), leader, [701])).toEqual([]);
   });

@@ -139,5 +139,5 @@ test('equal subjects of two issuers do not share a stored result', async () => {
   });
   expect(await remove('staff')).toEqual(result);
   // This part of the fingerprint must stay as version 0.7.0 has stored it.
-  expect(gateway.replicaSet.writes[0]?.argument).toMatchObject({ repeatable_by: 'ada' });
+  expect(gateway.replicaSet.writes[0]?.request).toMatchObject({ repeatable_by: 'ada' });
 });

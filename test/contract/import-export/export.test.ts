@@ -31,8 +31,8 @@ const fail = () => Promise.reject(new OverloadedError('node'));
 /** Calls back once, when the second page is read. */
 function atSecondPage({ replicaSet }: GatewayUnderTest, act: () => unknown): void {
   let isDone = false;
-  replicaSet.beforeCall = async ({ argument }) => {
-    if (isDone || !JSON.stringify(argument).includes('"after":[1000]')) return;
+  replicaSet.beforeCall = async ({ reads }) => {
+    if (isDone || !JSON.stringify(reads).includes('"after":[1000]')) return;
     isDone = true;
     await act();
   };
@@ -227,9 +227,7 @@ test('a client that does not read holds up its export, which counts as a connect
   const statusOfAnother = async () =>
     (await download(gateway, `employees.csv?${query({ filter: '{"id":{"eq":"1"}}' })}`)).status;
   expect(await statusOfAnother()).toBe(429);
-  expect(JSON.stringify(gateway.replicaSet.calls.map(({ argument }) => argument))).not.toContain(
-    '"after":[1000]',
-  );
+  expect(JSON.stringify(gateway.replicaSet.calls.map(({ reads }) => reads))).not.toContain('"after":[1000]');
   stalled.destroy();
   await expect.poll(statusOfAnother, { timeout: 30_000 }).toBe(200);
   expect(gateway.logged()).not.toContain('Internal error');

@@ -230,7 +230,7 @@ describe('Three nodes', () => {
       `${prefix} secrets: 0 rows on ${node}, but 1 row on ${others}`,
     ]);
     const request = { compare: 'checksum', range: { space: 'secrets' } };
-    expect(await cluster().call(node, 'records.diagnosis', request)).toEqual({
+    expect(await cluster().call(node, 'records.diagnosis', { op: 'compare', ...request })).toEqual({
       status: 'ok',
       problem: 'it is not declared',
     });

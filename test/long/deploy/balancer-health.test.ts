@@ -55,13 +55,14 @@ test.each(['a follower', 'the leader'])(
   },
 );
 
-/** Makes a node reply like one of version 0.5.0, until it restarts. */
+/** Makes a node refuse tunnels, until it restarts. */
 const refuseTunnels = `
   local status = replicaset.status
-  replicaset.status = function(caller)
-      local reply = status(caller)
-      reply.can_relay = nil
-      return reply
+  replicaset.status = function(request, ...)
+      if type(request) == 'table' and request.op == 'tunnel' then
+          return {status = 'rejected', code = 'TUNNEL_FAILED', message = 'The test allows no tunnel'}
+      end
+      return status(request, ...)
   end`;
 
 test.each(['the leader', 'all nodes'])('a gateway is not used while it is cut off from %s', async (from) => {

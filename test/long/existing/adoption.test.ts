@@ -7,6 +7,7 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run } from '../../support/adopted.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
+import { readOnNode } from '../../support/reads.js';
 
 /* Spaces that were created by hand, and are handed over with `existing: false`. */
 
@@ -112,14 +113,14 @@ test('a space with the declared format has the API, with its rows', async () => 
 
 test('its writes are confirmed by a majority', async () => {
   const leader = await cluster().waitForLeader();
-  expect(await cluster().call(leader, 'records.diagnosis')).toMatchObject({
+  expect(await cluster().call(leader, 'records.diagnosis', { op: 'diagnose' })).toMatchObject({
     spaces: expect.arrayContaining([{ name: 'employees', is_synchronous: true }]),
   });
 });
 
 test('a space that differs from its declaration is reported with both sides', async () => {
   const leader = await cluster().waitForLeader();
-  const reply = await cluster().call(leader, 'records.diagnosis');
+  const reply = await cluster().call(leader, 'records.diagnosis', { op: 'diagnose' });
   expect(Object(reply).schema.problems).toEqual(differences);
   const log = await readFile(join(cluster().dataDirectory(leader), 'node.log'), 'utf8');
   for (const difference of differences) expect(log).toContain(`roles_cfg["roles.records"].${difference}`);
@@ -146,7 +147,7 @@ test('every node says in its reply what keeps a space from being served', async 
   const request = { space: 'desks', filter: {} };
   for (const name of cluster().names) {
     const differs = 'declared as unsigned, but it is stored as string; add another field';
-    await expect(cluster().call(name, 'records.count', request)).rejects.toMatchObject({
+    await expect(readOnNode(cluster(), name, { kind: 'count', ...request })).rejects.toMatchObject({
       code: 'UNSUPPORTED',
       message: `spaces.desks.fields[1]: ${differs}`,
     });

@@ -17,7 +17,7 @@ const spaces = {
 // The sweeper can meet the failures that two tests put into a trigger.
 const cluster = useCluster({ adjust: withSettings({ spaces }), expectedErrors: /the (leader|copy) fails/ });
 let leader: string;
-const { add, call, run, write } = callsTo(cluster, () => leader);
+const { add, call, read, run, write } = callsTo(cluster, () => leader);
 const newPost = () => writeRequest('add', { rows: [[null, 1, 0]] }, { space: 'posts' });
 const journal = `box.space['records.vinyl_requests']`;
 
@@ -63,9 +63,9 @@ test('the next leader has the outcome if the last one has failed between the two
   await expect(call('records.write', request)).rejects.toMatchObject({ code: 'QUORUM_UNCONFIRMED' });
   await cluster().kill(leader);
   leader = await cluster().waitForLeader({ not: leader });
-  const retry = { ...request, deadline: newPost().deadline };
+  const retry = { ...request, expires_at: newPost().expires_at };
   expect(await call('records.write', retry)).toMatchObject({ rows: [[2, 1, 0]] });
-  expect(await call('records.count', { space: 'posts' })).toMatchObject({ count: 2 });
+  expect(await read({ kind: 'count', space: 'posts' })).toMatchObject({ count: 2 });
 });
 
 const send = (operation: string, items: object[]) =>

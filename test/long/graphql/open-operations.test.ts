@@ -151,9 +151,9 @@ test('a live query waits for a leader that does not serve the new declaration ye
   const { results } = transport.listen({ query: 'query @live { memos { totalCount } }' });
   await waitForResult(results, 1);
   const refused = new Set<string>();
-  gateway.replicaSet.beforeCall = ({ fn }) => {
-    if (refused.has(fn)) return;
-    refused.add(fn);
+  gateway.replicaSet.beforeCall = ({ request: { op } }) => {
+    if (refused.has(op)) return;
+    refused.add(op);
     throw new NodeOutdatedError('instance001');
   };
   await release({ spaces: renamed });

@@ -104,8 +104,8 @@ const answerSchema = z.object({
 });
 
 async function explain(read: object, options: object = {}) {
-  const chunk = 'local read, options = ... return records.pages({read}, options).answers[1]';
-  return answerSchema.parse(await lua(chunk, read, { explain: true, ...options }));
+  const chunk = 'return records.pages(...).answers[1]';
+  return answerSchema.parse(await lua(chunk, { op: 'read', reads: [read], explain: true, ...options }));
 }
 
 interface Total {
@@ -290,7 +290,7 @@ test('the stamp of a read that has yielded has the write that came meanwhile', a
       box.space.members:insert({3, 9})
       return build(...)
     end
-    local stamp = records.pages({...}, {logs = {'members'}}).stamp
+    local stamp = records.pages({op = 'read', reads = {...}, logs = {'members'}}).stamp
     return stamp.last[1] - stamp.first[1]`;
   await waitFor('the changes are recorded', () =>
     lua(`return require('records.changes.recorder').position('members') ~= nil`),

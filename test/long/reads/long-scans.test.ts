@@ -54,7 +54,7 @@ test('a scan is compiled although LuaJIT has given up on its loops before', asyn
   const bytesPerRow = await lua(`
     local function sum()
       local read = {kind = 'count', space = 'items', groups = {by = {{field = 'size'}}, sum = {'rank'}}}
-      return records.pages({read}, {timeout = 30}).answers[1]
+      return records.pages({op = 'read', reads = {read}, timeout = 30}).answers[1]
     end
     jit.flush()
     local blocks, columns = require('records.blocks.blocks'), require('records.blocks.columns')
@@ -109,7 +109,7 @@ test('groups that outgrow one reply are read by the index of their reference', a
   const plan = await lua(`
     ${beforeCall('groups.add_block', { condition: 'true', action })}
     local read = {kind = 'count', space = 'items', groups = {by = {{field = 'owner_id'}}, sum = {'size'}}}
-    local function explain() return records.pages({read}, {timeout = 30, explain = true}).answers[1].plan end
+    local function explain() return records.pages({op = 'read', reads = {read}, timeout = 30, explain = true}).answers[1].plan end
     return {too_large = explain(), usual = explain()}`);
   expect(plan).toEqual({ too_large: expect.stringContaining('[owner_id'), usual: 'scan items by [id]' });
 });
@@ -172,7 +172,7 @@ test('a scan that forgets its caches does not list a relation again', async () =
     related_values.new = function(...) count = count + 1 return new(...) end
     ${beforeCall('block_filters.keep_matches', { condition: `args[2].space.name == 'owners'`, action: 'args[3].caches = {}' })}
     local filter = {['$related'] = {{space = 'owners', by = 'owner_id', filter = {is_open = {eq = true}}}}}
-    records.pages({{kind = 'count', space = 'items', filter = filter, groups = {by = {}, sum = {'size'}}}}, {timeout = 30})
+    records.pages({op = 'read', reads = {{kind = 'count', space = 'items', filter = filter, groups = {by = {}, sum = {'size'}}}}, timeout = 30})
     related_values.new = new
     return count`);
   expect(listings).toBe(1);
@@ -191,7 +191,7 @@ test('the rows of a block outlive their removal, and a failed scan gives them ba
   const result = await lua(`
     local block, is_intact
     ${beforeCall('block_filters.keep_matches', { condition: 'true', action })}
-    records.pages({{kind = 'count', space = 'items', filter = {code = {contains = 'x'}}}}, {timeout = 30})
+    records.pages({op = 'read', reads = {{kind = 'count', space = 'items', filter = {code = {contains = 'x'}}}}, timeout = 30})
     return {is_intact = is_intact, held_rows = block.count}`);
   expect(result).toEqual({ is_intact: true, held_rows: 0 });
 });
@@ -205,7 +205,7 @@ test('a scan goes on after a release has removed the declaration with which it b
   await waitFor('the declaration is removed', async () => (await lua(isRemoved, hash)) === true);
 
   const reply = await lua(
-    `return records.pages({{kind = 'rows', space = 'owners', ids = {1}}}, nil, ...)`,
+    `return records.pages({op = 'read', reads = {{kind = 'rows', space = 'owners', ids = {1}}}, hash = ...})`,
     hash,
   );
 

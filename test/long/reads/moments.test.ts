@@ -117,7 +117,7 @@ const heldReads = `
     local meters = require('records.read.meters')
     local long = meters.long
     meters.long = function(limits) local meter = long(limits) meter.stop_at_yield = math.huge return meter end
-    local reply = records.pages({more}, {timeout = 30})
+    local reply = records.pages({op = 'read', reads = {more}, timeout = 30})
     meters.long = long
     return reply
   end

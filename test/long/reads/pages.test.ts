@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { useCluster } from '../../support/cluster.js';
 import { FakeRecords, type Filter } from '../../support/fakes/fake-records.js';
 import { scaleCases } from '../../support/full-size.js';
-import { readRows } from '../../support/reads.js';
+import { type NodeRead, readOnNode, readRows } from '../../support/reads.js';
 import { waitForReplication } from '../../support/replication.js';
 import { spaces } from '../../support/spaces.js';
 import { add, remove } from '../../support/writes.js';
@@ -94,26 +94,30 @@ beforeAll(async () => {
 /** What is read of the employees: one page, or their number. */
 type Read = 'pages' | 'count';
 
-const argumentOf = (read: Read, request: object): unknown => {
-  const addressed = { space: 'employees', ...request };
-  return read === 'pages' ? [addressed] : addressed;
-};
-
-/** The only page of a reply, or the count. Lua has no null in a table: a field that is nil is simply not there. */
-function answerIn(reply: object): Answer {
-  const { pages: [answer] = [reply] } = Object(reply);
-  return { scanned_to: null, ...answer };
-}
-
-const rowsIn = (reply: object) => Object(reply).pages.map((page: Answer) => page['rows']);
+const toNodeRead = (read: Read, request: object): NodeRead => ({
+  kind: read === 'pages' ? 'page' : 'count',
+  space: 'employees',
+  ...request,
+});
 
 const clusterOf = (node: string) => (node === leader ? cluster() : replicated());
 
-const ask = async (node: string, read: Read, request: object, options = {}): Promise<Answer> =>
-  answerIn(await clusterOf(node).call(node, `records.${read}`, argumentOf(read, request), options));
+/** Lua has no null in a table: a field that is nil is simply not there. */
+const ask = async (node: string, read: Read, request: object, options = {}): Promise<Answer> => ({
+  scanned_to: null,
+  ...(await readOnNode(clusterOf(node), node, toNodeRead(read, request), options)),
+});
 
-const askModel = (read: Read, request: object): Answer =>
-  answerIn(model.call(`records.${read}`, argumentOf(read, request), 0));
+function askModel(read: Read, request: object): Answer {
+  const [{ results }] = Object(model.call({ op: 'read', reads: [toNodeRead(read, request)] }, 0)).answers;
+  return { [read === 'pages' ? 'rows' : 'count']: results[0], scanned_to: null };
+}
+
+/** Returns the sort key of a row. */
+function findSortKey(order: string, row: unknown): readonly unknown[] {
+  const [key, name, position, pay] = Object(row);
+  return [...({ name: [name], position: [position], salary: [pay] }[order] ?? []), key];
+}
 
 const readLinearizably = (read: Read, request: object): Promise<Answer> =>
   ask(leader, read, request, { consistency: 'linearizable' });
@@ -145,6 +149,7 @@ async function readPages(askFor: Ask, question: Question): Promise<readonly (rea
     } while (after !== null && page.length < question.limit);
     expect(page.length).toBeLessThanOrEqual(question.limit);
     pages.push(page);
+    if (page.length === question.limit) after = findSortKey(question.order, page.at(-1));
   } while (after !== null);
   return pages;
 }
@@ -177,7 +182,7 @@ async function countAll(askFor: Ask, filter: Filter): Promise<number> {
   return sum;
 }
 
-describe('records.pages, count and get return the same as the model, on the leader and on followers', () => {
+describe('pages, counts and rows by id are the same as in the model, on the leader and on followers', () => {
   test('pages with any filter, order and size, in both directions', async () => {
     const questions = fc.record({
       node: fc.constantFrom(...replicated().names),
@@ -198,14 +203,10 @@ describe('records.pages, count and get return the same as the model, on the lead
       descending: fc.boolean(),
       row: fc.tuple(id, text, text, salary),
     });
-    const property = fc.asyncProperty(
-      questions,
-      async ({ order, descending, row: [key, name, position, pay] }) => {
-        const value = { id: [], name: [name], position: [position], salary: [pay] }[order] ?? [];
-        const request = { order, descending, after: [...value, key], limit: 100, filter: {} };
-        await expectSamePages(leader, request);
-      },
-    );
+    const property = fc.asyncProperty(questions, async ({ order, descending, row }) => {
+      const request = { order, descending, after: findSortKey(order, row), limit: 100, filter: {} };
+      await expectSamePages(leader, request);
+    });
     await fc.assert(property, { numRuns: scaleCases(300, 75) });
   });
 
@@ -219,6 +220,7 @@ describe('records.pages, count and get return the same as the model, on the lead
 
   test('several pages in one call', async () => {
     const request = fc.record({
+      kind: fc.constant('page'),
       space: fc.constant('employees'),
       order: orders,
       descending: fc.boolean(),
@@ -228,16 +230,18 @@ describe('records.pages, count and get return the same as the model, on the lead
     });
     const requests = fc.array(request, { minLength: 2, maxLength: 10 });
     const property = fc.asyncProperty(requests, async (several) => {
-      const options = { consistency: 'linearizable' };
-      const found = await cluster().call(leader, 'records.pages', several, options);
-      expect(rowsIn(found)).toEqual(rowsIn(model.call('records.pages', several, 0)));
+      const batch = { op: 'read', reads: several, consistency: 'linearizable', timeout: 10 } as const;
+      const { answers } = Object(await cluster().call(leader, 'records.pages', batch));
+      // A call that runs out of time answers only the first pages.
+      const expected = Object(model.call(batch, 0)).answers.slice(0, Math.max(1, answers.length));
+      expect(answers).toMatchObject(expected.map(({ results }: Answer) => ({ results })));
     });
     await fc.assert(property, { numRuns: 100 });
   });
 
   test('employees by id', async () => {
     const ids = [...rows.slice(0, 50).map(([key]) => key), 401, 402, Number.MAX_SAFE_INTEGER];
-    const { rows: expected } = Object(model.call('records.get', { space: 'employees', ids }, 0));
+    const expected = ids.map((key) => model.findRow('employees', key)).filter((row) => row !== null);
     for (const node of replicated().names) expect(await readRows(replicated(), node, ids)).toEqual(expected);
     expect(await readRows(cluster(), leader, [])).toEqual([]);
   });
@@ -388,8 +392,8 @@ describe('with many rows', () => {
       expect(answer).toMatchObject({ rows: [] });
       expect(Object(answer).examined).toBeLessThanOrEqual(5_500);
       await expect(readLinearizably('pages', question)).resolves.toMatchObject({
-        status: 'rejected',
-        code: 'TOO_MANY_EXAMINED',
+        results: [],
+        exceeded: 'rows',
         max: 10_000,
       });
     });
@@ -425,15 +429,21 @@ describe('with many rows', () => {
       await letTimePass(leader, 2.5e-3);
       const page = await ask(leader, 'pages', question);
       // A call with a filter looks at the clock after each row, and always examines one.
-      expect(page).toEqual({ rows: [], scanned_to: [1_000_000], examined: 1, moment: expect.any(String) });
+      expect(page).toMatchObject({
+        rows: [],
+        scanned_to: [1_000_000],
+        examined: 1,
+        moment: expect.any(String),
+      });
       const count = await ask(leader, 'count', { filter: { name: { contains: 'straw' } } });
       expect(count['examined']).toBe(1);
       expect(count['scanned_to']).not.toBeNull();
     });
 
     test('a call for several pages returns as many of the first as its time allows', async () => {
-      const several = Array.from({ length: 5 }, () => ({ ...asked, space: 'employees' }));
-      const pagesIn = async () => Object(await cluster().call(leader, 'records.pages', several)).pages;
+      const several = Array.from({ length: 5 }, () => toNodeRead('pages', asked));
+      const pagesIn = async () =>
+        Object(await cluster().call(leader, 'records.pages', { op: 'read', reads: several })).answers;
       // A call has 3 ms, and a page reads the clock at least twice.
       await letTimePass(leader, 1.5e-3);
       expect(await pagesIn()).toHaveLength(1);
@@ -490,7 +500,6 @@ test('rows added or removed between two pages neither shift nor repeat rows on t
   const first = await page(null);
   expect(first).toMatchObject({
     rows: [reader(5_000_001, 'b'), reader(5_000_002, 'd')],
-    scanned_to: ['d', 5_000_002],
   });
   await add(cluster(), leader, [
     reader(5_000_004, 'a'),
@@ -499,7 +508,7 @@ test('rows added or removed between two pages neither shift nor repeat rows on t
     reader(5_000_006, 'e'),
   ]);
   await remove(cluster(), leader, 5_000_002);
-  expect(await page(first['scanned_to'])).toMatchObject({
+  expect(await page(['d', 5_000_002])).toMatchObject({
     rows: [reader(5_000_005, 'd'), reader(5_000_006, 'e')],
   });
 });

@@ -63,7 +63,7 @@ const newest = { kind: 'page', order: 'day', descending: true, limit: 2, select:
 const forOrgs = (...values: number[]) => ({ space: 'issues', each: { field: 'org_id', values } });
 
 const explain = async (read: object) =>
-  Object(await lua('return records.pages({...}, {explain = true}).answers[1]', read));
+  Object(await lua(`return records.pages({op = 'read', reads = {...}, explain = true}).answers[1]`, read));
 
 test.each([
   {

@@ -58,13 +58,13 @@ class World {
   }
 
   /** What the cluster was asked since the last time. */
-  async takeCalls(): Promise<readonly { readonly fn: string; readonly argument: unknown }[]> {
+  async takeCalls(): Promise<readonly object[]> {
     // A response that is null as a whole is there before the last of its fields is.
     for (let before = -1; before !== this.#replicaSet.calls.length;) {
       before = this.#replicaSet.calls.length;
       for (let turn = 0; turn < 3; turn++) await nextTurn();
     }
-    return this.#replicaSet.calls.splice(0).map(({ fn, argument }) => ({ fn, argument }));
+    return this.#replicaSet.calls.splice(0).map(({ request }) => request);
   }
 
   /** All rows, without what is hidden. */
@@ -244,7 +244,7 @@ test.each(declarations.map((spaces) => ({ spaces })))(
           for (const [index, write] of writes.entries()) {
             await world.ask(writeIn(number, write, isHidden), admin, `key-${index}`);
           }
-          const keys = (await world.takeCalls()).map(({ argument }) => Object(argument).request_id);
+          const keys = (await world.takeCalls()).map((request) => Object(request).request_id);
           before.push(JSON.stringify([keys, world.publicRows(isHidden)]));
         }
         // A hidden value can decide whether a write of the admin succeeds.

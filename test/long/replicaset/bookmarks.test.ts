@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { randomUUID } from 'node:crypto';
 import { encodeBookmark } from '../../../src/records/query/bookmark.js';
 import type { TarantoolNode } from '../../../src/tarantool/node.js';
+import { expiresIn } from '../../../tools/testkit/node-clock.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
@@ -114,14 +115,14 @@ describe('a bookmark whose idempotency record has expired', () => {
 
   test('is accepted by every node without waiting', async () => {
     const leader = await cluster().waitForLeader();
-    const deadline = Date.now() + 1_000;
+    const deadline = expiresIn(1_000);
     const add = (name: string, until: number) =>
       write(
         cluster(),
         leader,
-        writeRequest('add', { rows: [[null, name, 'Worker', 7]] }, { deadline: until }),
+        writeRequest('add', { rows: [[null, name, 'Worker', 7]] }, { expires_at: until }),
       );
-    const request = writeRequest('add', { rows: [[9_000, 'Old', 'Worker', 7]] }, { deadline });
+    const request = writeRequest('add', { rows: [[9_000, 'Old', 'Worker', 7]] }, { expires_at: deadline });
     const { applied_at } = Object(await write(cluster(), leader, request));
     const bookmark = { request_id: request.request_id, applied_at };
     const expectOnAll = async () => {
@@ -132,7 +133,7 @@ describe('a bookmark whose idempotency record has expired', () => {
         expect({ name, ...seen }).toEqual({ name, salary: 7 });
       }
     };
-    await add('Newer', Date.now() + 1_000);
+    await add('Newer', expiresIn(1_000));
     // The newest record is kept, because later ones must have a greater `applied_at`.
     await waitFor('only the newest record is left', async () => {
       const left = cluster().names.map((name) => cluster().evaluate(name, 'return box.space.requests:len()'));

@@ -99,6 +99,11 @@ test('a leader whose followers are frozen neither acknowledges a write or its re
   const [space, id] = ['employees', 2_000_000];
   const filter = { name: { eq: 'Unconfirmed' } };
   const request = writeRequest('add', { rows: [[id, 'Unconfirmed', 'Worker', 1]] });
+  const reads = [
+    { kind: 'rows', space, ids: [id] },
+    { kind: 'page', space, filter, order: 'id', descending: false, limit: 1 },
+    { kind: 'count', space, filter },
+  ];
   const replies: string[] = [];
   const send = (fn: string, ...args: readonly unknown[]) =>
     cluster()
@@ -110,14 +115,12 @@ test('a leader whose followers are frozen neither acknowledges a write or its re
   const calls = Promise.allSettled([
     send('records.write', request),
     send('records.write', request),
-    ...['any', 'leader', 'linearizable'].flatMap((consistency) => [
-      send('records.get', { space, ids: [id] }, { consistency }),
-      send('records.pages', [{ space, filter, order: 'id', descending: false, limit: 1 }], { consistency }),
-      send('records.count', { space, filter }, { consistency }),
-    ]),
+    ...['any', 'leader', 'linearizable'].flatMap((consistency) =>
+      reads.map((read) => send('records.pages', { op: 'read', reads: [read], consistency })),
+    ),
   ]);
   await waitFor(`${leader} steps down`, async () => !(await cluster().status(leader)).writable);
-  const withRow = replies.filter((reply) => /"Unconfirmed"|"count":1/.test(reply));
+  const withRow = replies.filter((reply) => /"Unconfirmed"|"results":\[1\]/.test(reply));
   for (const name of others(leader)) cluster().thaw(name);
   await calls;
   expect(withRow).toEqual([]);

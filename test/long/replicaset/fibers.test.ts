@@ -10,6 +10,7 @@ import { run } from '../../support/adopted.js';
 import { useCluster } from '../../support/cluster.js';
 import { expectCleanLogs } from '../../support/final-checks.js';
 import { needs } from '../../support/needs.js';
+import { readOnNode } from '../../support/reads.js';
 import { waitForLinks } from '../../support/replication.js';
 
 /* The fibers of a node outlive their errors, but not their cancellation: Tarantool 3 exits when all have ended. */
@@ -32,7 +33,12 @@ async function workerNames(): Promise<readonly string[]> {
 }
 
 const readLinearizably = (node: string) =>
-  cluster().call(node, 'records.get', { space: 'employees', ids: [1] }, { consistency: 'linearizable' });
+  readOnNode(
+    cluster(),
+    node,
+    { kind: 'rows', space: 'employees', ids: [1] },
+    { consistency: 'linearizable' },
+  );
 
 test('only the supervisor starts fibers, unless the caller joins them', async () => {
   const starters = [...(await readSources())].filter(

@@ -19,7 +19,7 @@ test('a follower holds a poll, but not for as long as any caller asks', async ()
   const follower = cluster().names.find((name) => name !== leader) ?? '';
 
   const startedAt = performance.now();
-  const reply = await cluster().call(follower, 'replicaset.status', null, null, hour);
+  const reply = await cluster().call(follower, 'replicaset.status', { op: 'status', hold_seconds: hour });
   expect(performance.now() - startedAt).toBeGreaterThan(50);
   expect(reply).toMatchObject({ name: follower, writable: false });
 });

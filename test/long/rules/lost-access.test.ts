@@ -50,7 +50,8 @@ const readWhileClosing = (ownerId: number, read: object, options: object) =>
       end
       return add(collection, row, ...)
     end
-    local reply = records.pages({read}, options)
+    options.op, options.reads = 'read', {read}
+    local reply = records.pages(options)
     collector.add = add
     assert(has_waited, require('json').encode(reply))
     return reply.answers[1].results`,
@@ -71,7 +72,11 @@ describe.each([
       const results = await readWhileClosing(1, { ...read, access }, options);
       await run('box.space.owners:replace({1, true}) box.space[...]:replace({6, 1, 1})', read.space);
       expect(results).toEqual(
-        await run('return records.pages(...).answers[1].results', [{ ...read, access }], options),
+        await run('return records.pages(...).answers[1].results', {
+          op: 'read',
+          reads: [{ ...read, access }],
+          ...options,
+        }),
       );
     },
   );

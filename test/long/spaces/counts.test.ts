@@ -6,6 +6,7 @@ import { callerOf } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { needs } from '../../support/needs.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
+import { readOnNode } from '../../support/reads.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* Counts, offsets and sums as a space grows. With FULL_SIZE, it prints the figures of docs/performance.md. */
@@ -116,7 +117,7 @@ const areEnoughWrites = (count: number) => count >= (isFullSize ? 1_000 : 20);
 const limitOf = async (list: string) =>
   (await callerOf(gateway.url).post(`{ sales ${list} }`)).errors?.[0]?.extensions;
 const countOnNode = (request: object) =>
-  cluster().call(leader, 'records.count', { space: 'sales', ...request });
+  readOnNode(cluster(), leader, { kind: 'count', space: 'sales', ...request });
 
 describe.for(sizes)('with %i rows', (size) => {
   beforeAll(async () => {

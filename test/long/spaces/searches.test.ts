@@ -29,7 +29,11 @@ const taskAt = (id: number): Row => [
 ];
 const tasks = Array.from({ length: 600 }, (_, i) => taskAt(i + 1));
 
-const { call, page, run } = useExistingSpaces(
+const {
+  read: readOne,
+  page,
+  run,
+} = useExistingSpaces(
   {
     own_tasks: { fields: declared('own_tasks'), indexes },
     many_tasks: { fields: declared('many_tasks'), indexes },
@@ -118,14 +122,14 @@ async function readInSteps(request: Record<string, unknown>) {
   const replies = [];
   let next = request;
   while (true) {
-    const reply = 'limit' in next ? (await page(next)).pages[0] : await call('records.count', next);
+    const reply = 'limit' in next ? await page(next) : await readOne({ kind: 'count', ...next });
     replies.push(reply);
     const rowsLeft = Number(next['limit']) - reply.rows?.length;
     if (reply.scanned_to === undefined || rowsLeft === 0) return replies;
 
     next = { ...next, after: reply.scanned_to };
     if ('limit' in next) next['limit'] = rowsLeft;
-    if ('budget' in next) next['budget'] = Number(next['budget']) - reply.examined;
+    if ('budget' in next) next['budget'] = Number(next['budget']) - reply.spent;
   }
 }
 
@@ -167,14 +171,10 @@ test.each(['own_tasks', 'memtx_tasks', 'vinyl_tasks'])(
 /** Runs Lua while each short read is deferred. */
 const runWithLongReads = (chunk: string, request: object) =>
   run(
-    `local meters, request = require('records.read.meters'), ...
-      local short = meters.short
-      meters.short = function(options)
-        local meter = short(options)
-        meter.check = meters.defer
-        return meter
-      end
-      return require('replicaset.fibers').finally(function() meters.short = short end, function() ${chunk} end)`,
+    `local request = ...
+      request.kind = 'count'
+      local function count() return records.pages({op = 'read', reads = {request}, timeout = 10}).answers[1] end
+      ${chunk}`,
     request,
   );
 
@@ -184,7 +184,7 @@ describe('of 30,000 rows', () => {
   const readPage = (scan: object) => readInSteps({ space, order: 'id', limit: 20, ...scan });
   const lastReply = async (scan: object) => (await readPage(scan)).at(-1);
   const countAtOnce = (filter: object) =>
-    call('records.count', { space, filter }, { consistency: 'linearizable' });
+    readOne({ kind: 'count', space, filter }, { consistency: 'linearizable' });
   const [title, note, part] = [{ title: { eq: 't7' } }, { note: { eq: 99 } }, { title: { contains: 'x' } }];
   beforeAll(async () => {
     for (let start = 0; start < many.length; start += 2_000)
@@ -219,7 +219,10 @@ describe('of 30,000 rows', () => {
   test('a filter of indexed fields is not refused, and continues in another call', async () => {
     const search = { space, filter: { $not: { status: { eq: 's0' } } }, budget: 1 };
 
-    expect(await call('records.count', search)).toMatchObject({ examined: 0, scanned_to: expect.any(Array) });
+    expect(await readOne({ kind: 'count', ...search })).toMatchObject({
+      spent: 0,
+      scanned_to: expect.any(Array),
+    });
     expect(await countInSteps(search)).toBe(20_000);
   });
 
@@ -232,14 +235,14 @@ describe('of 30,000 rows', () => {
   test('a long search lets other fibers run', async () => {
     const chunk = `local fiber, passes = require('fiber'), 0
       fiber.new(function() while passes < 3 do passes = passes + 1 fiber.sleep(0) end end)
-      records.count(request)
+      count()
       return passes`;
 
     expect(await runWithLongReads(chunk, { space, filter: { $not: note } })).toBe(3);
   });
 
   test('refused long searches leave their turn to others', async () => {
-    const chunk = 'for _ = 1, 70 do records.count(request) end return records.count(request)';
+    const chunk = 'for _ = 1, 70 do count() end return count()';
 
     expect(await runWithLongReads(chunk, { space, filter: note, budget: 100 })).toHaveProperty(
       'too_expensive',
@@ -250,6 +253,6 @@ describe('of 30,000 rows', () => {
     expect(await countAtOnce({ $or: [{ id: { lte: 600 } }, { id: { eq: 700 } }] })).toMatchObject({
       count: 601,
     });
-    expect(await countAtOnce({ $not: note })).toMatchObject({ code: 'TOO_MANY_EXAMINED' });
+    expect(await countAtOnce({ $not: note })).toMatchObject({ exceeded: 'rows' });
   });
 });

@@ -1,5 +1,6 @@
 // @module-tag tarantool-2: both versions must pass these tests.
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { expiresIn } from '../../../tools/testkit/node-clock.js';
 import { TestCluster, useCluster, withSettings } from '../../support/cluster.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
@@ -7,8 +8,8 @@ import { countOutcomes, write, writeRequest } from '../../support/writes.js';
 
 /** Replaces the default of ten minutes. */
 const keepForSeconds = 2;
-const addition = (index: number, deadline: number) =>
-  writeRequest('add', { rows: [[null, `Worker ${index}`, 'Worker', 1]] }, { deadline });
+const addition = (index: number, expiresAt: number) =>
+  writeRequest('add', { rows: [[null, `Worker ${index}`, 'Worker', 1]] }, { expires_at: expiresAt });
 
 describe('idempotency records', () => {
   const cluster = useCluster({ adjust: withSettings({ idempotency_ttl: keepForSeconds }) });
@@ -16,9 +17,9 @@ describe('idempotency records', () => {
 
   test('are kept until they expire, and are then removed from every node', async () => {
     const leader = await cluster().waitForLeader();
-    const deadline = Date.now() + 1_000 * keepForSeconds;
+    const deadline = expiresIn(1_000 * keepForSeconds);
     const short = Array.from({ length: 110 }, (_, index) => addition(index, deadline));
-    const long = addition(110, Date.now() + 60_000);
+    const long = addition(110, expiresIn(60_000));
     // Records expire in order, so `long` keeps the last one. Sent together, all have the same age.
     const requests = [...short, long, addition(111, deadline)];
     const replies = await Promise.all(requests.map((one) => write(cluster(), leader, one)));
@@ -36,8 +37,8 @@ describe('idempotency records', () => {
     const leader = await cluster().waitForLeader();
     const readLastId = async () =>
       Number(await cluster().evaluate(leader, 'return box.sequence.employee_ids:current()'));
-    const request = addition(0, Date.now() + 10_000);
-    await write(cluster(), leader, addition(1, request.deadline));
+    const request = addition(0, expiresIn(10_000));
+    await write(cluster(), leader, addition(1, request.expires_at));
     const idBefore = await readLastId();
 
     const replies = await Promise.all(Array.from({ length: 20 }, () => write(cluster(), leader, request)));
@@ -82,7 +83,7 @@ test('a record keeps its age through a restart, and expires although no other fo
   const cluster = await TestCluster.start({ names: [name] });
   onTestFinished(() => cluster.stop());
   const after = (seconds: number) => countAfter(cluster, seconds);
-  await write(cluster, name, addition(1, Date.now() + 10_000));
+  await write(cluster, name, addition(1, expiresIn(10_000)));
   expect([await after(10), await after(400)]).toEqual([1, 1]);
   await restart(cluster);
   expect([await after(0), await after(100), await after(110)]).toEqual([1, 1, 0]);
@@ -93,8 +94,7 @@ test('records above their limit are removed although the node restarts twice a m
   const adjust = withSettings({ idempotency_max_records: 10 });
   const cluster = await TestCluster.start({ names: [name], adjust });
   onTestFinished(() => cluster.stop());
-  for (let index = 0; index < 20; index += 1)
-    await write(cluster, name, addition(index, Date.now() + 10_000));
+  for (let index = 0; index < 20; index += 1) await write(cluster, name, addition(index, expiresIn(10_000)));
   expect(await countAfter(cluster, 10)).toBe(20);
 
   for (let restarts = 0; restarts < 3; restarts += 1) {
@@ -130,7 +130,7 @@ test('large writes go on when old records are being removed for room, and then l
       `collectgarbage()
        local reply = records.write({
            space = 'notes', operation = 'update', arguments = {id = 1, changes = {text = ('x'):rep(...)}},
-           request_id = require('uuid').str(), deadline = 1000 * (os.time() + 10),
+           op = 'write', request_id = require('uuid').str(), expires_at = require('clock').monotonic() + 10,
        })
        return reply.code or reply.status`,
       length,

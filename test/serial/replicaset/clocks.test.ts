@@ -63,7 +63,11 @@ describe('An idempotency key protects for as long as it should', () => {
     const id = await add();
     await addition('Later')();
     const to = cluster().names.find((name) => name !== leader);
-    await cluster().call(leader, 'replicaset.transfer_leadership', { to, timeout: 4 });
+    await cluster().call(leader, 'replicaset.transfer_leadership', {
+      op: 'transfer_leadership',
+      to,
+      timeout: 4,
+    });
     await delay(timeoutMs + twoPassesMs);
     expect(await add()).toBe(id);
   });

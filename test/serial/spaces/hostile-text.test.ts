@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
+import { readOnNode } from '../../support/reads.js';
 import { waitForReplication } from '../../support/replication.js';
 
 const cluster = useCluster();
@@ -52,7 +53,8 @@ const find = `query ($filter: EmployeeFilter) {
 }`;
 
 /** Asks the leader for the number of employees, without the gateway. */
-const count = (filter: unknown) => cluster().call(leader, 'records.count', { space: 'employees', filter });
+const count = (filter: unknown) =>
+  readOnNode(cluster(), leader, { kind: 'count', space: 'employees', filter });
 
 describe('strings are passed to the database as data', () => {
   test.each(names)('%j is a valid name', async (name) => {
@@ -98,7 +100,7 @@ describe('strings are passed to the database as data', () => {
     }
     const page = { space: 'employees', order: '__index', descending: false, limit: 1, filter: {} };
     for (const request of [page, { ...page, space: '__index' }, { ...page, space: '_user', order: 'id' }]) {
-      await expect(cluster().call(leader, 'records.pages', [request])).rejects.toMatchObject({
+      await expect(readOnNode(cluster(), leader, { kind: 'page', ...request })).rejects.toMatchObject({
         code: 'UNSUPPORTED',
       });
     }

@@ -1,4 +1,3 @@
-import { asObject } from '../../../src/base/json.js';
 import { formatId, type Id } from '../../../src/records/model/ids.js';
 import { parseRows } from '../../../src/records/model/row.js';
 import { listSpaceUniqueKeys, type Space, type SpaceField } from '../../../src/records/model/space.js';
@@ -7,12 +6,13 @@ import type { FieldConditions, RowFilter } from '../../../src/records/query/filt
 import { compareCollated } from '../../../src/records/values/collation.js';
 import { filterOperators } from '../../../src/records/values/filter-operators.js';
 import { toSearchableText, createWordSearch } from '../../../src/records/values/words.js';
+import type { NodeRequest } from '../../../src/tarantool/operations.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
-import { answerBatch, isBatch } from './fake-batches.js';
+import { answerBatch } from './fake-batches.js';
 import { FakeChangeLog } from './fake-change-log.js';
 
 /*
- * What the Lua functions `records.*` of cluster/ promise, over rows in memory: the same arguments, the same replies. Written for plainness,
+ * What the operations `read` and `write` of cluster/ promise, over rows in memory: the same requests, the same replies. Written for plainness,
  * to be compared with.
  */
 
@@ -27,13 +27,23 @@ interface Scan {
   readonly after: Key | null;
 }
 
-interface PageRequest extends Scan {
+export interface PageRequest extends Scan {
   readonly order: string;
   readonly then?: readonly string[];
   readonly then_by?: readonly { readonly field: string; readonly descending: boolean }[];
   readonly descending: boolean;
   readonly before?: Key | null;
   readonly limit: number;
+}
+
+export interface CountRequest extends Scan {
+  readonly groups?: GroupsRequest;
+}
+
+interface ScannedList<Result> {
+  readonly result: Result;
+  /** The key from which an incomplete list continues. */
+  readonly scannedTo: Key | null;
 }
 
 interface Write {
@@ -51,7 +61,7 @@ interface Write {
 
 interface WriteRequest extends Write {
   readonly request_id: string;
-  readonly deadline: number;
+  readonly presets?: Readonly<Record<string, string>>;
   readonly repeatable_by?: string;
   readonly identity?: string;
   readonly response?: string;
@@ -176,52 +186,31 @@ export class FakeRecords {
     );
   }
 
-  call(fn: string, argument: unknown, wallClockMs: number, extras?: unknown): Reply {
+  call(sent: NodeRequest, wallClockMs: number): Reply {
     // As after a journey over the wire: no undefined, no references that are shared.
-    const request = JSON.parse(JSON.stringify(argument));
-    switch (fn) {
-      case 'records.get':
-        return this.#get(request);
-      case 'records.pages':
-        return isBatch(request) ? answerBatch(this, request) : this.#pages(request);
-      case 'records.count':
-        return this.#count(request);
-      case 'records.write':
-        return this.#write(request, wallClockMs, asObject(asObject(extras)['presets'])['$issuer']);
-      default:
-        throw new Error(`No function is named ${fn}`);
-    }
+    const request = JSON.parse(JSON.stringify(sent));
+    if (sent.op === 'read') return answerBatch(this, request.reads);
+    if (sent.op === 'write') return this.#write(request, wallClockMs);
+    throw new Error(`No operation is named ${sent.op}`);
   }
 
-  #get({ space, ids }: { readonly space: string; readonly ids: readonly Id[] }): Reply {
-    if (ids.length > 500) throw new Error('At most 500 ids per call');
-    const { rows } = this.space(space);
-    return { status: 'ok', rows: ids.map(slotOf).flatMap((id) => (rows.has(id) ? [rows.get(id)] : [])) };
+  findRow(space: string, id: Id): Row | null {
+    return this.space(space).rows.get(slotOf(id)) ?? null;
   }
 
-  /** One page for each request, or for as many of the first as one call may examine rows for. */
-  #pages(requests: readonly PageRequest[]): Reply {
-    const pages: object[] = [];
-    let examined = 0;
-    for (const request of requests) {
-      const { space, filter, limit } = request;
-      if (limit < 1) throw new Error('A limit is from 1 on');
-      const rows: Row[] = [];
-      const scannedTo = this.#scan(request, (row) => {
-        examined += 1;
-        if (this.matches(space, row, filter)) rows.push(row);
-        return rows.length >= limit;
-      });
-      pages.push({ rows, scanned_to: scannedTo });
-      if (examined >= this.examinedPerCall) break;
-    }
-    const positions = Object.fromEntries(
-      requests.map(({ space }) => [space, this.space(space).log.position]),
-    );
-    return { status: 'ok', pages, positions };
+  readPage(request: PageRequest): ScannedList<readonly Row[]> {
+    const { space, filter, limit } = request;
+    if (limit < 1) throw new Error('A limit is from 1 on');
+    const rows: Row[] = [];
+    const lastKey = this.#scan(request, (row) => {
+      if (this.matches(space, row, filter)) rows.push(row);
+      return rows.length >= limit;
+    });
+    return { result: rows, scannedTo: rows.length < limit ? lastKey : null };
   }
 
-  #count({ space, filter, after, groups }: Scan & { readonly groups?: GroupsRequest }): Reply {
+  /** The number of the matching rows, or one partial group for each. */
+  count({ space, filter, after, groups }: CountRequest): ScannedList<unknown> {
     const rows: Row[] = [];
     const scannedTo = this.#scan(
       { space, after, order: this.space(space).space.key[0].name, descending: false },
@@ -230,10 +219,10 @@ export class FakeRecords {
         return false;
       },
     );
-    if (groups === undefined) return { status: 'ok', count: rows.length, scanned_to: scannedTo };
+    if (groups === undefined) return { result: rows.length, scannedTo };
     const declared = this.space(space).space;
     const parts = parseRows(declared, rows).map(createPartialGroupMapper(declared, groups));
-    return { status: 'ok', groups: parts, scanned_to: scannedTo };
+    return { result: parts, scannedTo };
   }
 
   /** Returns the place of the last row that was examined; null if there are no more. */
@@ -272,9 +261,8 @@ export class FakeRecords {
     return null;
   }
 
-  #write(request: WriteRequest, wallClockMs: number, issuer: unknown): Reply {
-    if (!Number.isInteger(request.deadline)) throw new Error('A deadline is whole milliseconds');
-    if (wallClockMs > request.deadline) throw new Error('The write came after its deadline');
+  #write(request: WriteRequest, wallClockMs: number): Reply {
+    const issuer = request.presets?.['$issuer'];
     if ('is_trial' in request) return { status: 'rejected', code: 'TRIAL_PASSED' };
     const { space, operation, identity, repeatable_by: repeatableBy } = request;
     const fingerprint = JSON.stringify([space, operation, identity ?? request.arguments, repeatableBy]);

@@ -12,18 +12,19 @@ import type {
 import type { LeadershipEvent, NodeView, ReplicaSetView } from '../../../src/replicaset/view.js';
 import type { Shards } from '../../../src/shards/shards.js';
 import type { NodeStatus } from '../../../src/tarantool/node-status.js';
+import type { NodeRequest } from '../../../src/tarantool/operations.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 import { protocolVersion } from '../../../src/tarantool/protocol-version.js';
 import { spaces } from '../spaces.js';
+import type { BatchRead } from './fake-batches.js';
 import { createFailedKeys } from './fake-failed-keys.js';
 import { FakeRecords, type Row } from './fake-records.js';
 
 export interface RecordedCall {
   readonly kind: 'read' | 'write';
-  readonly fn: string;
-  readonly argument: unknown;
-  /** Of a read: consistency, bookmark, deadline. */
-  readonly options?: unknown;
+  readonly request: NodeRequest;
+  /** Empty unless the request is a batch. */
+  readonly reads: readonly BatchRead[];
   readonly target: ReadTarget;
   readonly deadlineAt: number;
   readonly signal: CancelSignal | null;
@@ -76,8 +77,7 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
   }
 
   async read(
-    fn: string,
-    args: readonly unknown[],
+    request: NodeRequest,
     { target, deadlineAt, signal = null, onAnsweredBy = () => {} }: ReplicaSetReadOptions,
   ): Promise<Reply> {
     if (target.kind === 'node' && !names.includes(target.name)) {
@@ -85,9 +85,8 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
     }
     const call = {
       kind: 'read',
-      fn,
-      argument: args[0],
-      options: args[1],
+      request,
+      reads: Object(request).reads ?? [],
       target,
       deadlineAt,
       signal,
@@ -103,20 +102,16 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
     return names.find(isWanted) ?? '';
   }
 
-  async write(
-    fn: string,
-    args: readonly unknown[],
-    { deadlineAt, signal = null }: ReplicaSetRequestOptions,
-  ): Promise<Reply> {
+  async write(request: NodeRequest, { deadlineAt, signal = null }: ReplicaSetRequestOptions): Promise<Reply> {
     const call: RecordedCall = {
       kind: 'write',
-      fn,
-      argument: args[0],
+      request,
+      reads: [],
       target: { kind: 'leader' },
       deadlineAt,
       signal,
     };
-    return this.#call(call, args[4]);
+    return this.#call(call);
   }
 
   async transferLeadership(to: string): Promise<void> {
@@ -154,11 +149,6 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
     this.observe({ nodes });
   }
 
-  /** Makes all nodes report that they take no batches, like the nodes of version 0.5. */
-  disableBatches(): void {
-    for (const name of names) this.observeNode(name, {}, { canReadBatches: undefined });
-  }
-
   loseLeader(): void {
     const { leader } = this.view;
     this.observe({ state: 'electing', leader: null, previousLeader: leader });
@@ -192,13 +182,13 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
     for (const listener of this.#leadershipListeners) listener(complete);
   }
 
-  async #call(call: RecordedCall, extras?: unknown): Promise<Reply> {
+  async #call(call: RecordedCall): Promise<Reply> {
     this.calls.push(call);
     await this.beforeCall(call);
-    const { space, changes } = Object(call.argument);
-    if (changes !== undefined) return this.records.space(space).log.read(changes);
-    const reply = this.records.call(call.fn, call.argument, this.#clock.date().getTime(), extras);
-    const logs: readonly string[] | undefined = Object(call.options).logs;
+    const request = Object(call.request);
+    if (request.op === 'read_changes') return this.records.space(request.space).log.read(request);
+    const reply = this.records.call(request, this.#clock.date().getTime());
+    const logs: readonly string[] | undefined = request.logs;
     const ends = logs?.map((name) => this.records.space(name).log.position[0]);
     return ends === undefined ? reply : { ...reply, stamp: { first: ends, last: ends } };
   }
@@ -227,7 +217,6 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
         readOnlyReason: isLeader ? null : 'election',
         lsn: 100,
         schemaVersion: 1,
-        canReadBatches: true,
         clocks: null,
         memory: null,
         replication: names

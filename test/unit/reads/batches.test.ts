@@ -11,7 +11,6 @@ import {
   NotAvailableError,
 } from '../../../src/replicaset/errors.js';
 import { NodeError } from '../../../src/tarantool/errors.js';
-import { isBatch } from '../../support/fakes/fake-batches.js';
 import { FakeRecords } from '../../support/fakes/fake-records.js';
 import { FakeReplicaSet, type RecordedCall } from '../../support/fakes/fake-replica-set.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';
@@ -36,8 +35,8 @@ const count = (issueId: number) => toCount(page(issueId));
 const issue = (id: number) => createRowRead(issues, id, leaderMode);
 const comment = (id: number) => createRowRead(comments, id, leaderMode);
 const readAll = (store: Store, reads: readonly Read[]) => Promise.all(reads.map((read) => store.read(read)));
-const listSent = () => home.calls.map(({ argument }) => argument);
-const isLong = ({ options }: RecordedCall): boolean => 'timeout' in Object(options);
+const listSent = () => home.calls.map(({ reads }) => reads);
+const isLong = ({ request }: RecordedCall): boolean => 'timeout' in request;
 const missingIndex = { space: 'comments', fields: ['body'] };
 const deferral = { results: [], is_deferred: true, missing_index: missingIndex };
 
@@ -127,12 +126,12 @@ describe('a deferred list', () => {
   test('is sent again alone, in a long call', async () => {
     answerWith({ ...deferral, results: [2] });
     expect(await readAll(as('ann'), [1, 3, 2].map(count))).toEqual([2, 2, 0]);
-    expect(home.calls.filter(isLong)).toMatchObject([{ argument: [{ each: { values: [3] } }] }]);
+    expect(home.calls.filter(isLong)).toMatchObject([{ reads: [{ each: { values: [3] } }] }]);
   });
 
   test('names its index at the deadline', async () => {
     answerWith(deferral, { results: [], is_timed_out: true, seconds: 3_600 });
-    home.beforeCall = ({ options }) => clock.advance(1_000 * (Object(options).timeout ?? 0));
+    home.beforeCall = ({ request }) => clock.advance(1_000 * (Object(request).timeout ?? 0));
     await expect(as('ann').read(page(1))).rejects.toMatchObject({
       code: 'DEADLINE_EXCEEDED',
       message: expect.stringContaining('declare index: true for body'),
@@ -194,8 +193,8 @@ test.each([
     new NodeError('NODE_FAILURE', { node: 'instance001', outcome: 'not-applied', message: 'A bad row' }),
   ],
 ])('a failing %s fails no other caller (%#)', async (_name, read: Read, error) => {
-  home.beforeCall = ({ argument }) => {
-    if (JSON.stringify(argument).includes('99')) throw error;
+  home.beforeCall = ({ reads }) => {
+    if (JSON.stringify(reads).includes('99')) throw error;
   };
   const results = await Promise.allSettled([as('bob').read(read), readAll(as('ann'), [issue(1), count(1)])]);
   expect(results).toMatchObject([{ reason: error }, { value: [{ id: 1 }, 2] }]);
@@ -224,33 +223,19 @@ test.each([{ results: [] }, { results: [1, 2] }, { results: ['x'] }])(
   },
 );
 
-test('after a failover to an older node, reads go on without batches, and with their rules and budgets', async () => {
-  home.beforeCall = ({ argument }) => {
-    home.disableBatches();
-    if (isBatch(argument)) throw new NodeOutdatedError('instance002');
-  };
-  const results = await readAll(as('ann'), [
-    issue(1),
-    comment(1),
-    { ...count(1), filter: { id: { ne: 1 } } },
-  ]);
-  expect(results).toMatchObject([{ id: 1 }, { id: 1 }, expect.any(Number)]);
-  const access = { $related: [{ space: 'issues' }] };
-  expect(listSent().slice(1)).toMatchObject([
-    { ids: [1] },
-    { budget: 12_000, access },
-    [{ limit: 1, access }],
-  ]);
-});
-
 test.each([repeatableMode, { ...leaderMode, assurance: 'linearizable' } as const])(
-  '%j takes no batches',
+  'with %j, each list is a read of its own, and only such a list has a budget',
   async (mode) => {
+    const expensive = { ...count(1), filter: { id: { ne: 1 } } };
+    await readAll(as('ann'), [expensive]);
     await readAll(
       as('ann'),
-      [issue(1), comment(1), count(1)].map((read) => ({ ...read, mode })),
+      [page(1), page(2), expensive].map((read) => ({ ...read, mode })),
     );
-    expect(listSent().map(isBatch)).toEqual([false, false, false]);
+    const [[usual] = [], ...others] = listSent();
+    expect(usual).not.toHaveProperty('budget');
+    expect(others).toMatchObject([[{ kind: 'page' }, { kind: 'page' }, { budget: 12_000 }]]);
+    expect(others.flat().filter((read) => 'each' in read)).toEqual([]);
   },
 );
 

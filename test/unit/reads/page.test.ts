@@ -70,14 +70,10 @@ describe('a page', () => {
     replicaSet.calls.length = 0;
     const page = await read({ first: 2, after });
     expect([page.edges().length, await page.pageInfo.hasNextPage()]).toEqual([2, true]);
-    expect(replicaSet.calls.map(({ fn }) => fn)).toEqual(['records.pages']);
+    expect(replicaSet.calls.map(({ request }) => request.op)).toEqual(['read']);
     await page.pageInfo.hasPreviousPage();
     await page.totalCount();
-    expect(replicaSet.calls.map(({ argument }) => Object(argument)[0].kind)).toEqual([
-      'page',
-      'page',
-      'count',
-    ]);
+    expect(replicaSet.calls.map(({ reads }) => reads[0]?.kind)).toEqual(['page', 'page', 'count']);
   });
 });
 

@@ -1,7 +1,8 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ScanTooLongError, ScanUnfinishedError } from '../../../src/records/model/errors.js';
-import type { ScanRequest } from '../../../src/records/protocol/reads.js';
+import { digestReadResult } from '../../../src/records/protocol/repeated-reads.js';
 import type { RowFilter } from '../../../src/records/query/filter.js';
+import { repeatableMode } from '../../../src/records/query/read-mode.js';
 import { createFirstRowsRead, createRowRead, type Read } from '../../../src/records/query/read.js';
 import type { Store } from '../../../src/records/store/store.js';
 import { NodeOutdatedError } from '../../../src/replicaset/errors.js';
@@ -32,8 +33,6 @@ let operation: { readonly deadlineAt: number };
 beforeEach(() => {
   clock = new ManualClock();
   replicaSet = new FakeReplicaSet(clock, new FakeRecords([things], { things: rows }));
-  // batches.test.ts has the reads from nodes that take batches.
-  replicaSet.disableBatches();
   operation = { deadlineAt: clock.now() + 1000 };
   store = storesOn(replicaSet, clock)({ ...operation });
 });
@@ -50,12 +49,14 @@ function respondWith(...replies: readonly Reply[]): void {
   replicaSet.records.call = () => (left.length > 1 ? left.shift() : left[0]) ?? { status: 'ok' };
 }
 
+const replyOf = (...answers: readonly object[]): Reply => ({ status: 'ok', answers });
+
 describe('rows by id', () => {
   test('are read 500 at a time; null for those that do not exist', async () => {
     const ids = Array.from({ length: 1001 }, (_, index) => 1001 - index);
     const found = await Promise.all(ids.map((id) => store.read(createRowRead(things, id, leaderMode))));
     expect(found.map((row) => row?.id)).toEqual(ids.map((id) => (id <= 50 ? id : undefined)));
-    const asked = replicaSet.calls.map(({ argument }) => Object(argument).ids.length);
+    const asked = replicaSet.calls.flatMap(({ reads }) => reads.map((read) => Object(read).ids.length));
     expect(asked).toEqual([500, 500, 1]);
   });
 
@@ -68,13 +69,11 @@ describe('rows by id', () => {
   });
 
   test('have each field by its name in GraphQL, from nodes with fewer or more fields, too', async () => {
-    respondWith({
-      status: 'ok',
-      rows: [
-        [7, 3],
-        [8, 3, 10n ** 17n, 'blue', '2', 'new'],
-      ],
-    });
+    const results = [
+      [7, 3],
+      [8, 3, 10n ** 17n, 'blue', '2', 'new'],
+    ];
+    respondWith(replyOf({ results }));
     const found = await Promise.all([7, 8].map((id) => store.read(createRowRead(things, id, leaderMode))));
     expect(found).toMatchObject([
       { id: 7, size: 3, weight: null, colour: 'red', price: '1.5' },
@@ -91,27 +90,26 @@ describe('rows that are too large for one reply', () => {
   test('are read by fewer ids at a time', async () => {
     const { records } = replicaSet;
     const call = records.call.bind(records);
-    records.call = (fn, argument, now) =>
-      Object(argument).ids.length > 2 ? tooLarge : call(fn, argument, now);
+    records.call = (request, now) =>
+      Object(request).reads[0].ids.length > 2 ? tooLarge : call(request, now);
     const found = await Promise.all(
       [1, 2, 3, 4, 5].map((id) => store.read(createRowRead(things, id, leaderMode))),
     );
     expect(found.map((row) => row?.id)).toEqual([1, 2, 3, 4, 5]);
   });
 
-  test('fail a list of an older node, and no list that is read together with it', async () => {
+  test('fail a list, and no list that is read together with it', async () => {
     const { records } = replicaSet;
     const call = records.call.bind(records);
-    records.call = (fn, argument, now) =>
-      Object(argument).some(({ limit }: ScanRequest) => limit === 10) ? tooLarge : call(fn, argument, now);
+    records.call = (request, now) =>
+      JSON.stringify(request).includes('"limit":10') ? tooLarge : call(request, now);
     const [large, small] = await Promise.allSettled([scan(), scan({ limit: 2 })]);
     expect(large).toMatchObject({ reason: limited('replyBytes', 1000) });
     expect(small).toMatchObject({ status: 'fulfilled' });
   });
 
   test('fail an operation that has read too much, and no other', async () => {
-    const page = { rows: [[1, 1]], scanned_to: null, bytes: 20 * 2 ** 20 };
-    respondWith({ status: 'ok', pages: [page] });
+    respondWith(replyOf({ results: [[[1, 1]]], bytes: 20 * 2 ** 20 }));
     const max = 32 * 2 ** 20;
     await scan();
     await expect(scan()).rejects.toMatchObject(limited('responseBytes', max));
@@ -130,26 +128,18 @@ describe('a list', () => {
     expect(await idsOf(scan({ descending: true, after: [7], before: [4] }))).toEqual([6, 5]);
   });
 
-  test('shares calls with others: up to 50 pages each, and a node may return fewer', async () => {
-    replicaSet.records.examinedPerCall = 40;
-    const starts = Array.from({ length: 60 }, (_, index) => index);
+  test('shares calls with others: up to 200 reads each', async () => {
+    const starts = Array.from({ length: 210 }, (_, index) => index);
     const lists = await Promise.all(starts.map((start) => idsOf(scan({ after: [start], limit: 1 }))));
     expect(lists).toEqual(starts.map((start) => (start < 50 ? [start + 1] : [])));
-    expect(replicaSet.calls.map(({ argument }) => [argument].flat().length)).toEqual([50, 20]);
+    expect(replicaSet.calls.map(({ reads }) => reads.length)).toEqual([200, 10]);
   });
 
   test('does not wait for another that takes many calls', async () => {
     replicaSet.records.examinedPerCall = 3;
-    const { records } = replicaSet;
-    const call = records.call.bind(records);
-    // The first page takes all the time of a call.
-    records.call = (fn, argument, time) => {
-      const reply = call(fn, argument, time);
-      return { ...reply, status: 'ok', pages: Object(reply)['pages'].slice(0, 1) };
-    };
     const long = scan({ filter: none });
     await scan({ limit: 1 });
-    expect(replicaSet.calls).toHaveLength(2);
+    expect(replicaSet.calls.length).toBeLessThan(5);
     await long;
     expect(replicaSet.calls.length).toBeGreaterThan(10);
   });
@@ -166,27 +156,29 @@ describe('a list', () => {
 
   test('fails if its deadline passes between two calls', async () => {
     replicaSet.records.examinedPerCall = 3;
-    replicaSet.beforeCall = () => clock.advance(400);
+    replicaSet.beforeCall = () => clock.advance(200);
     await expect(scan({ filter: none })).rejects.toThrow(ScanUnfinishedError);
-    expect(replicaSet.calls).toHaveLength(3);
+    expect(replicaSet.calls).toHaveLength(5);
   });
 
   test('does not blame its filter if one call has waited until the deadline', async () => {
     replicaSet.records.examinedPerCall = 3;
     replicaSet.beforeCall = () => clock.advance(1_000);
-    await expect(scan({ filter: none })).rejects.toThrow('reads waited 750 ms for a leader or for its reply');
+    await expect(scan({ filter: none })).rejects.toThrow(
+      'reads waited 1000 ms for a leader or for its reply',
+    );
   });
 
   test('fails if a node does not continue', async () => {
-    respondWith({ status: 'ok', pages: [{ rows: [], scanned_to: [7] }] });
+    respondWith(replyOf({ results: [[]], scanned_to: [7] }));
     await expect(scan()).rejects.toThrow('A scan that makes no progress');
     expect(replicaSet.calls).toHaveLength(2);
   });
 });
 
-test('a list that an older node refuses fails no list that is read together with it', async () => {
+test('a list that a node refuses fails no list that is read together with it', async () => {
   replicaSet.beforeCall = () => {
-    if (JSON.stringify(replicaSet.calls.at(-1)?.argument).includes('gt'))
+    if (JSON.stringify(replicaSet.calls.at(-1)?.reads).includes('gt'))
       throw new NodeOutdatedError('instance001');
   };
   const results = await Promise.allSettled([scan({ filter: none }), scan()]);
@@ -199,27 +191,50 @@ test('a count is the sum of its parts', async () => {
   expect(replicaSet.calls).toHaveLength(8);
 });
 
-describe('linearizable lists and counts', () => {
-  test('have a call each, and only those fail that examine too many rows', async () => {
-    replicaSet.records.call = (_fn, argument) =>
-      JSON.stringify(argument).includes('gt')
-        ? { status: 'rejected', code: 'TOO_MANY_EXAMINED', max: 50 }
-        : { status: 'ok', pages: [{ rows: [] }] };
-    const count = countOf(none, linearizableMode);
-    const lists = [scan({ filter: none }, linearizableMode), scan({ limit: 1 }, linearizableMode)];
-    const [tooLong, list, counted] = await Promise.allSettled([...lists, count]);
-    expect(list).toMatchObject({ status: 'fulfilled', value: { answeredBy: 'instance001' } });
-    for (const result of [tooLong, counted]) {
-      expect(result).toEqual({ status: 'rejected', reason: new ScanTooLongError(50) });
-    }
+describe('a linearizable list that a node defers', () => {
+  const deferral = replyOf({ results: [], is_deferred: true });
+
+  test('is sent again with a timeout', async () => {
+    respondWith(deferral, replyOf({ results: [7] }));
+    expect(await countOf(none, linearizableMode)).toBe(7);
+    expect(replicaSet.calls.map(({ request }) => 'timeout' in request)).toEqual([false, true]);
   });
 
-  test('fail if they come in parts: these are of several moments, and from an older node', async () => {
-    replicaSet.records.examinedPerCall = 3;
-    await expect(scan({ filter: none }, linearizableMode)).rejects.toThrow(NodeOutdatedError);
-    await expect(countOf(none, linearizableMode)).rejects.toThrow(NodeOutdatedError);
-    expect(replicaSet.calls).toHaveLength(2);
+  test('fails if it examines too many rows', async () => {
+    respondWith(deferral, replyOf({ results: [], exceeded: 'rows', max: 50 }));
+    await expect(countOf(none, linearizableMode)).rejects.toEqual(new ScanTooLongError(50));
   });
+
+  test('fails if its rows are too large', async () => {
+    respondWith(deferral, replyOf({ results: [], exceeded: 'bytes', max: 1000 }));
+    await expect(scan({}, linearizableMode)).rejects.toMatchObject(limited('replyBytes', 1000));
+  });
+});
+
+test('rows and pages with digests share a call, and each row gets its digest', async () => {
+  const [first, second] = rows;
+  respondWith(
+    replyOf({ results: [null, first], digests: ['a'] }, { results: [[first, second]], digests: ['a', 'b'] }),
+  );
+  const results = await Promise.all([
+    store.read(createRowRead(things, 99, repeatableMode)),
+    store.read(createRowRead(things, 1, repeatableMode)),
+    scan({}, repeatableMode),
+  ]);
+  expect(results.map(digestReadResult)).toEqual(['', 'a', 'ab']);
+  expect(replicaSet.calls).toMatchObject([{ request: { digests: true } }]);
+});
+
+test('a client that disconnects cancels a call that is only its own, but not a shared one', async () => {
+  const { signal } = new AbortController();
+  const own = store.during({ ...operation, signal });
+  const later = store.during({ deadlineAt: operation.deadlineAt + 1 });
+  await Promise.all([own.read(byId), own.read(createRowRead(things, 1, leaderMode))]);
+  await Promise.all([own.read(byId), later.read(byId)]);
+  expect(replicaSet.calls).toMatchObject([
+    { signal, deadlineAt: operation.deadlineAt },
+    { signal: null, deadlineAt: operation.deadlineAt + 1 },
+  ]);
 });
 
 describe('each read sends its consistency and bookmark', () => {
@@ -235,11 +250,11 @@ describe('each read sends its consistency and bookmark', () => {
     await store.read(createRowRead(things, 1, mode));
     await scan({}, mode);
     await countOf({}, mode);
-    const expected = { target: mode.target, ...operation, options };
+    const expected = { target: mode.target, ...operation, request: options };
     expect(replicaSet.calls).toMatchObject([
-      { fn: 'records.get', ...expected },
-      { fn: 'records.pages', ...expected },
-      { fn: 'records.count', ...expected },
+      { reads: [{ kind: 'rows' }], ...expected },
+      { reads: [{ kind: 'page' }], ...expected },
+      { reads: [{ kind: 'count' }], ...expected },
     ]);
   });
 });
@@ -253,10 +268,10 @@ test('a bookmark that the cluster does not know is bad input', async () => {
 });
 
 test.each<[string, Reply]>([
-  ['without pages', { status: 'ok' }],
-  ['with no page', { status: 'ok', pages: [] }],
-  ['without rows', { status: 'ok', pages: [{}] }],
-  ['with a row that is no list', { status: 'ok', pages: [{ rows: [{ id: 5432 }] }] }],
+  ['without answers', { status: 'ok' }],
+  ['with no answer', replyOf()],
+  ['without rows', replyOf({ results: [null] })],
+  ['with a row that is no list', replyOf({ results: [[{ id: 5432 }]] })],
   ['with an unknown rejection', { status: 'rejected', code: 'EMPLOYEE_NOT_FOUND' }],
 ])('a reply %s is an error, which has no values for the log', async (_name, reply) => {
   respondWith(reply);
@@ -264,20 +279,21 @@ test.each<[string, Reply]>([
 });
 
 test.each([
-  ['list', (filter: RowFilter) => scan({ filter })],
-  ['count', (filter: RowFilter) => countOf(filter, leaderMode)],
-])('a %s passes on the rest of its budget, until the node refuses it', async (_name, read) => {
-  const parts = [
-    { rows: [], count: 0, scanned_to: [5], examined: 500 },
-    { too_expensive: { space: 'things', fields: ['colour'], can_index: false } },
-  ];
-  const budgets: number[] = [];
-  replicaSet.records.call = (_fn, argument) => {
-    const part = parts[budgets.push(Object([argument].flat()[0]).budget) - 1];
-    return { status: 'ok', pages: [part], ...part };
-  };
-  await expect(read({ colour: { ne: 'red', contains: 'e' } })).rejects.toThrow(
-    'no index can serve it on colour',
-  );
-  expect(budgets).toEqual([12_000, 11_500]);
-});
+  ['list', [], (filter: RowFilter) => scan({ filter }, repeatableMode)],
+  ['count', 0, (filter: RowFilter) => countOf(filter, repeatableMode)],
+])(
+  'a %s with digests passes on the rest of its budget, until the node refuses it',
+  async (_, result, read) => {
+    respondWith(
+      replyOf({ results: [result], scanned_to: [5], examined: 700, spent: 500 }),
+      replyOf({ results: [], too_expensive: { space: 'things', fields: ['colour'], can_index: false } }),
+    );
+    await expect(read({ colour: { ne: 'red', contains: 'e' } })).rejects.toThrow(
+      'no index can serve it on colour',
+    );
+    expect(replicaSet.calls).toMatchObject([
+      { reads: [{ budget: 12_000 }] },
+      { reads: [{ budget: 11_500 }] },
+    ]);
+  },
+);

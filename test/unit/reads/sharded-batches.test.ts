@@ -6,7 +6,6 @@ import { computeBucket } from '../../../src/records/store/sharded/row-buckets.js
 import { BucketRouter, homeBucket } from '../../../src/shards/bucket-router.js';
 import { BucketSet } from '../../../src/shards/bucket-set.js';
 import { ChangingShards } from '../../support/fakes/changing-shards.js';
-import { isBatch } from '../../support/fakes/fake-batches.js';
 import { FakeRecords, type Row } from '../../support/fakes/fake-records.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';
@@ -28,10 +27,10 @@ function createShard(spaces: readonly Space[], buckets: string): FakeReplicaSet 
     }
   }
   const call = records.call.bind(records);
-  records.call = (fn, argument, now) => {
-    if (fn === 'replicaset.status') return { status: 'ok', buckets: { readable: buckets } };
-    const reply = call(fn, argument, now);
-    if (isBatch(argument)) for (const answer of Object(reply).answers) answer.buckets = buckets;
+  records.call = (request, now) => {
+    if (request.op === 'status') return { status: 'ok', buckets: { readable: buckets } };
+    const reply = call(request, now);
+    if (request.op === 'read') for (const answer of Object(reply).answers) answer.buckets = buckets;
     return reply;
   };
   return new FakeReplicaSet(clock, records);
@@ -62,7 +61,7 @@ async function readLevel(
   };
   await Promise.all(ids.map(readIssue));
   const calls = shards.all.flatMap(({ replicaSet }) => replicaSet.calls);
-  return { calls: calls.length, reads: calls.flatMap(({ argument }) => argument).length };
+  return { calls: calls.length, reads: calls.flatMap(({ reads }) => reads).length };
 }
 
 const byId = { sharding_key: ['id'] };

@@ -114,7 +114,7 @@ describe('the problems of the replica set', () => {
       const pages = [{ space, limit: 1 }];
       const deadlineAt = systemClock.now() + 60_000;
       const result = cluster.replicaSet
-        .read('records.pages', [pages], { target: { kind: 'leader' }, deadlineAt })
+        .read({ op: 'read', reads: pages }, { target: { kind: 'leader' }, deadlineAt })
         .catch((error: unknown) => error);
       await vi.advanceTimersByTimeAsync(100);
       return result;

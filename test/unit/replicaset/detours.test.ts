@@ -72,7 +72,7 @@ class Network {
   }
 
   write(): Promise<unknown> {
-    return this.replicaSet.write('records.write', [{}], { deadlineAt: systemClock.now() + 10_000 });
+    return this.replicaSet.write({ op: 'write' }, { deadlineAt: systemClock.now() + 10_000 });
   }
 
   #open(options: TarantoolNodeOptions): FakeConnection {

@@ -126,8 +126,8 @@ test.each(seeds)(
       ]);
       const request =
         random.next() < 0.5
-          ? replicaSet.write('employees.update', [{ id: 1 }], { deadlineAt })
-          : replicaSet.read('records.get', [[1]], { target, deadlineAt });
+          ? replicaSet.write({ op: 'write', id: 1 }, { deadlineAt })
+          : replicaSet.read({ op: 'read' }, { target, deadlineAt });
       endings.push(
         await request.then(
           () => 'answered',
@@ -166,7 +166,7 @@ test.each(seeds)(
     await vi.advanceTimersByTimeAsync(1_200);
     expect(replicaSet.view).toMatchObject({ state: 'led', leader: 'b', term: 1_000 });
     const deadlineAt = systemClock.now() + patienceMs;
-    const written = replicaSet.write('employees.update', [{ id: 1 }], { deadlineAt });
+    const written = replicaSet.write({ op: 'write', id: 1 }, { deadlineAt });
     await vi.advanceTimersByTimeAsync(50);
     await expect(written).resolves.toEqual({ status: 'ok', from: 'b' });
     await replicaSet.stop();

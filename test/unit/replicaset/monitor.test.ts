@@ -118,7 +118,7 @@ describe('the monitor', () => {
     monitor.start();
     node('b').connect();
     await vi.advanceTimersByTimeAsync(12);
-    expect(node('b').calls.map(({ args }) => args)).toEqual([[null, null, 0.01]]);
+    expect(node('b').calls.map(({ args }) => args)).toEqual([[null, null, 0.01, null]]);
 
     node('b').calls[0]?.answer(statusReply(followerOf('a', 'b')));
     await vi.advanceTimersByTimeAsync(1);
@@ -126,7 +126,7 @@ describe('the monitor', () => {
 
     node('b').calls[0]?.answer(statusReply(leaderOf('b', 6)));
     await vi.advanceTimersByTimeAsync(100);
-    expect(node('b').calls.map(({ args }) => args)).toEqual([[]]);
+    expect(node('b').calls.map(({ args }) => args)).toEqual([[null, null, null, null]]);
   });
 
   it('never has two polls of a node in flight', async () => {

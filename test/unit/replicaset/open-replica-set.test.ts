@@ -82,10 +82,13 @@ describe('a replica set', () => {
     expect(await pollsWithin(5_000)).toBe(5);
 
     cluster.node('a').onCall = (call) => call.answer({ status: 'ok' });
-    await cluster.replicaSet.read('f', [], {
-      target: { kind: 'leader' },
-      deadlineAt: systemClock.now() + 1_000,
-    });
+    await cluster.replicaSet.read(
+      { op: 'read' },
+      {
+        target: { kind: 'leader' },
+        deadlineAt: systemClock.now() + 1_000,
+      },
+    );
     expect(await pollsWithin(1)).toBe(1);
     expect(await pollsWithin(9_000)).toBe(90);
     await pollsWithin(2_000);
@@ -172,7 +175,7 @@ describe('a replica set', () => {
   it('retries on the next leader the requests to a removed one', async () => {
     const cluster = new FakeCluster();
     await cluster.start(leaderOf('a', 5), followerOf('a', 'b', { term: 5 }));
-    const written = cluster.replicaSet.write('f', [], { deadlineAt: systemClock.now() + 5_000 });
+    const written = cluster.replicaSet.write({ op: 'write' }, { deadlineAt: systemClock.now() + 5_000 });
     await vi.advanceTimersByTimeAsync(0);
     expect(cluster.node('a').calls).toHaveLength(1);
     cluster.replicaSet.changeMembers(['b', 'c'].map((name) => ({ name, host: name, port: 3301 })));
@@ -187,7 +190,7 @@ describe('a replica set', () => {
     const cluster = new FakeCluster();
     await cluster.start(leaderOf('a', 5));
     const target = { kind: 'node', name: 'c' } as const;
-    const read = cluster.replicaSet.read('f', [], { target, deadlineAt: systemClock.now() + 5_000 });
+    const read = cluster.replicaSet.read({ op: 'read' }, { target, deadlineAt: systemClock.now() + 5_000 });
     const failed = expect(read).rejects.toThrow('Node c was removed');
     await vi.advanceTimersByTimeAsync(0);
     cluster.replicaSet.changeMembers(['a', 'b'].map((name) => ({ name, host: name, port: 3301 })));

@@ -91,7 +91,7 @@ describe('polls of the nodes', () => {
       followerOf('a', 'c', { term: 5 }),
     );
     const deadlineAt = performance.now() + 100;
-    const write = cluster.replicaSet.write('records.write', [], { deadlineAt });
+    const write = cluster.replicaSet.write({ op: 'write' }, { deadlineAt });
     const timedOut = expect(write).rejects.toThrow('did not confirm');
     cluster.freeze('a');
     await vi.advanceTimersByTimeAsync(102);
@@ -114,7 +114,7 @@ describe('polls of the nodes', () => {
     cluster.node('a').onCall = (call) => call.fail('NOT_READY');
     const deadlineAt = performance.now() + 100;
     const reads = Array.from({ length: 50 }, () =>
-      cluster.replicaSet.read('records.get', [], { target: { kind: 'node', name: 'a' }, deadlineAt }),
+      cluster.replicaSet.read({ op: 'read' }, { target: { kind: 'node', name: 'a' }, deadlineAt }),
     );
     const ended = Promise.allSettled(reads);
     await vi.advanceTimersByTimeAsync(110);

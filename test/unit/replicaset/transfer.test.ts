@@ -89,7 +89,13 @@ describe('the leader is called once, with the remaining time', () => {
     expect(onDone).not.toHaveBeenCalled();
     replicaSet.elect(to);
     await done;
-    expect(asked).toEqual([[leader, 'replicaset.transfer_leadership', { to, timeout: timeoutMs / 1000 }]]);
+    expect(asked).toEqual([
+      [
+        leader,
+        'replicaset.transfer_leadership',
+        { op: 'transfer_leadership', to, timeout: timeoutMs / 1000 },
+      ],
+    ]);
   });
 
   test('it resolves if the view shows the new leader but the leader does not reply', async () => {

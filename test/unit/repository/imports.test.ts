@@ -151,7 +151,7 @@ test('resolvers, own operations and files reach rows only through a Store', () =
   );
   const below = /^src\/(records\/(store|protocol)|shards|tarantool|replicaset(?!\/errors))\//;
   expect(resolvers.filter(({ target, isType }) => below.test(target) && !isType)).toEqual([]);
-  const callers = [...texts].filter(([, text]) => /\.(read|write)\(\s*(fn|'records\.)/.test(text));
+  const callers = [...texts].filter(([, text]) => /(replicaSet|home)\.(read|write)\(/.test(text));
   const allowed = /^src\/(records\/(store|protocol)|shards|replicaset)\//;
   expect(callers.map(([file]) => file).filter((file) => !allowed.test(file))).toEqual([]);
 });

@@ -73,16 +73,15 @@ const remove = (space: Space, value: number) =>
 /** Every write gets this reply. */
 const respondWith = (reply: Reply) => (replicaSet.records.call = () => reply);
 
-test('a write carries its key, and its deadline as wall-clock time for older nodes', async () => {
-  // Without the last fields if they have no value: an older node does not know them.
+test('a write carries its key and its sender', async () => {
+  // Without the last fields if they have no value: a node with an older declaration does not know them.
   await write(add(desks, [null, 1, null], [9, 2, 'red']), callWith('abc', 'ada'));
   expect(replicaSet.writes[0]).toMatchObject({
-    fn: 'records.write',
-    argument: {
+    request: {
+      op: 'write',
       space: 'desks',
       request_id: 'abc',
       repeatable_by: 'ada',
-      deadline: clock.date().getTime() + 1500,
       operation: 'add',
       arguments: {
         rows: [

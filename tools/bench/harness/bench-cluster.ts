@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import type { TarantoolBinary } from '../../../src/node-setup/tarantool-binary.js';
 import { encodeList } from '../../../src/records/query/cursor.js';
+import { expiresIn } from '../../testkit/node-clock.js';
 import { PrivateCluster } from '../../testkit/private-cluster.js';
 import { readWalMode, sectionOf, type Adjust } from '../../testkit/private-config.js';
 import {
@@ -225,7 +226,12 @@ function listAdditions(space: string, rows: readonly unknown[]): readonly object
 
 async function sendWrites(cluster: PrivateCluster, leader: string, writes: readonly object[]): Promise<void> {
   for (const write of writes) {
-    const request = { request_id: randomUUID(), deadline: Date.now() + writeTimeoutMs, ...write };
+    const request = {
+      op: 'write',
+      request_id: randomUUID(),
+      expires_at: expiresIn(writeTimeoutMs),
+      ...write,
+    };
     const reply = await cluster.call(leader, 'records.write', request);
     if (reply.status !== 'ok') throw new Error(`The cluster cannot be filled: ${JSON.stringify(reply)}`);
   }

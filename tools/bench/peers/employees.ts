@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import TarantoolConnection from 'tarantool-driver';
+import { expiresIn } from '../../testkit/node-clock.js';
 import { CompleteReplies } from './complete-replies.js';
 
 /** As in the GraphQL schema. */
@@ -16,22 +17,14 @@ export type NewEmployee = Omit<Employee, 'id'>;
 /** A row of the space. */
 export type Row = readonly [id: number, name: string, position: string, salary: number];
 
-interface Page {
-  readonly rows: readonly Row[];
-  /** The end of the page, if there may be more rows. */
+interface Answer<Result> {
+  readonly results: readonly Result[];
+  /** The key at which the node has stopped an incomplete page. */
   readonly scanned_to?: unknown;
-}
-
-/** The result of a stored function. */
-interface Reply extends Page {
-  readonly status: string;
-  readonly pages: readonly [Page];
 }
 
 const space = 'employees';
 
-/** As the gateway: the node must be the leader. */
-const readOptions = { consistency: 'leader' };
 /** The default of the gateway. */
 const writeTimeoutMs = 10_000;
 
@@ -67,12 +60,13 @@ export class Employees {
   }
 
   async get(ids: readonly number[]): Promise<readonly Row[]> {
-    return (await this.#call('records.get', { space, ids }, readOptions)).rows;
+    return (await this.#read<Row | null>({ kind: 'rows', space, ids })).results.filter((row) => row !== null);
   }
 
   /** The first rows after `after`, by id; calls again if a node returns fewer. */
   async page(limit: number, after: unknown = null): Promise<readonly Row[]> {
     const scan = {
+      kind: 'page',
       space,
       order: 'id',
       descending: false,
@@ -80,8 +74,8 @@ export class Employees {
       limit,
       after,
     };
-    const [{ rows, scanned_to: scannedTo = null }] = (await this.#call('records.pages', [scan], readOptions))
-      .pages;
+    const { results, scanned_to: scannedTo = null } = await this.#read<readonly Row[]>(scan);
+    const [rows = []] = results;
     if (scannedTo === null || rows.length >= limit) return rows;
     return [...rows, ...(await this.page(limit - rows.length, scannedTo))];
   }
@@ -89,10 +83,11 @@ export class Employees {
   async add({ name, position, salary }: NewEmployee): Promise<Row> {
     const {
       rows: [row],
-    } = await this.#call('records.write', {
+    } = await this.#call<{ readonly rows: readonly Row[] }>('records.write', {
+      op: 'write',
       space,
       request_id: randomUUID(),
-      deadline: Date.now() + writeTimeoutMs,
+      expires_at: expiresIn(writeTimeoutMs),
       operation: 'add',
       arguments: { rows: [[null, name, position, salary]] },
     });
@@ -104,9 +99,16 @@ export class Employees {
     this.#socket.destroy();
   }
 
-  async #call(fn: string, ...args: readonly unknown[]): Promise<Reply> {
+  async #read<Result>(read: object): Promise<Answer<Result>> {
+    // As for the gateway, the node must be the leader.
+    const request = { op: 'read', reads: [read], consistency: 'leader' };
+    const { answers } = await this.#call<{ readonly answers: [Answer<Result>] }>('records.pages', request);
+    return answers[0];
+  }
+
+  async #call<Reply>(fn: string, request: object): Promise<Reply> {
     // IPROTO_CALL_16 wraps each result of a function in a tuple.
-    const [[reply]] = await this.#connection.call<[[Reply]]>(fn, ...args);
+    const [[reply]] = await this.#connection.call<[[Reply & { readonly status: string }]]>(fn, request);
     if (reply.status !== 'ok') throw new Error(`${fn} returned ${JSON.stringify(reply)}`);
     return reply;
   }

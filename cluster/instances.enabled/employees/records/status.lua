@@ -14,7 +14,6 @@ local shard = require('records.sharding.shard')
 local slices = require('records.storage.slices')
 local stored = require('records.releases.stored')
 local task_inspection = require('records.tasks.inspection')
-local tunnel = require('records.tunnel')
 local uuid = require('uuid')
 local fibers = require('replicaset.fibers')
 local grants = require('replicaset.grants')
@@ -160,18 +159,19 @@ local function archive()
     return {age = seconds_since(mark.archived_until), mark_age = seconds_since(mark.at), gap = mark.gap}
 end
 
--- A gateway says which declaration it has: releases/gateways.lua.
--- Tunnels have no function of their own, because an existing config.yaml would not grant it.
--- A gateway without a leader gives `hold_seconds`. The reply then waits for that long, unless this node becomes the leader.
--- A command gives `is_command` in the first call of each connection: releases/refusals.lua.
-local function status(caller, tunnel_request, hold_seconds, is_command)
-    if is_command == true then
+---@class StatusRequest
+---@field hash string? Set by a caller that accesses rows, together with the other keys that releases/gateways.lua describes.
+---@field hold_seconds number? Set by a caller without a leader. The reply waits for that long, unless this node becomes the leader.
+---@field is_command boolean? Exempts the later calls of this connection from releases/refusals.lua.
+
+---@param request StatusRequest
+local function status(request)
+    if request.is_command == true then
         refusals.note_command()
     end
-    if type(tunnel_request) == 'table' then
-        return tunnel(tunnel_request)
-    end
+    local caller = request.hash ~= nil and request or nil
     protocol.check_poll(caller)
+    local hold_seconds = request.hold_seconds
     if type(hold_seconds) == 'number' and hold_seconds > 0 then
         leadership.wait_until_writable(math.min(hold_seconds, MAX_HOLD_SECONDS))
     end

@@ -28,6 +28,7 @@ local MAX_IDLE_SECONDS = 2 * MAX_WAIT_SECONDS
 ---@field closed userdata a fiber.cond that is signaled when the tunnel closes
 
 ---@class TunnelRequest
+---@field op 'tunnel'
 ---@field action 'open'|'read'|'write'
 ---@field to string|nil for `open`: the name of a member
 ---@field bytes string|nil for `write`: Base64

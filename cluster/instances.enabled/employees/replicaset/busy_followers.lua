@@ -47,7 +47,7 @@ end
 -- Returns true if a majority starts no election for now.
 local function has_majority()
     -- No log is longer than the leader's, even if its followers receive more rows before this request.
-    local request = {candidate = members.self(), term = box.info.election.term, log_length = math.huge}
+    local request = {op = 'yield_candidacy', candidate = members.self(), term = box.info.election.term, log_length = math.huge}
     return ask_majority('replicaset.yield_candidacy', request, function(answer) return answer.yields end)
 end
 
@@ -101,7 +101,7 @@ end
 function busy_followers.prepare_commit()
     local deadline = clock.monotonic() + RECONNECT_TIME
     -- Changes nothing there, and needs the same privilege: if the leader stops before the commit, another is elected at once.
-    while not ask_majority('replicaset.is_leader_down', members.self(), function() return true end) do
+    while not ask_majority('replicaset.is_leader_down', {op = 'is_leader_down', leader = members.self()}, function() return true end) do
         if clock.monotonic() > deadline then
             error('it would keep the followers busy, and no majority of the nodes answers calls of the leader', 0)
         end

@@ -172,7 +172,7 @@ end
 
 local function request_backoff(list, timeout, is_enough)
     local request = {
-        candidate = members.self(), term = box.info.election.term, log_length = candidate_backoff.log_length(),
+        op = 'yield_candidacy', candidate = members.self(), term = box.info.election.term, log_length = candidate_backoff.log_length(),
     }
     return peers.ask_all(list, 'replicaset.yield_candidacy', {request}, timeout, is_enough)
 end

@@ -42,8 +42,7 @@ end
 ---@return number[]
 local function measure_offsets()
     local asked_at = steady_clock.now()
-    -- Clocks have no function of their own, because an existing config.yaml would not grant it.
-    local answers = peers.ask_all(transfer.peers(), 'replicaset.is_leader_down', {members.self()}, CALL_TIMEOUT_SECONDS)
+    local answers = peers.ask_all(transfer.peers(), 'replicaset.is_leader_down', {{op = 'report_clock'}}, CALL_TIMEOUT_SECONDS)
     local own = trusted_clock.report()
     local elapsed = steady_clock.now() - asked_at
     if elapsed > MAX_ANSWER_SECONDS then
@@ -52,8 +51,7 @@ local function measure_offsets()
 
     local offsets = is_settled(own) and {0} or {}
     for _, answer in pairs(answers) do
-        -- Version 0.6.0 and older report no clock.
-        if answer.clock ~= nil and is_settled(answer.clock) then
+        if is_settled(answer.clock) then
             -- A healthy peer answers at once, even if the call waits for another.
             local own_time_at_question = own.wall_time - elapsed
             table.insert(offsets, answer.clock.wall_time - own_time_at_question)
@@ -61,6 +59,11 @@ local function measure_offsets()
     end
     table.sort(offsets)
     return offsets
+end
+
+--- Answers the survey of a peer.
+function survey.answer()
+    return {status = 'ok', clock = trusted_clock.report()}
 end
 
 -- Returns true if the time is confirmed.

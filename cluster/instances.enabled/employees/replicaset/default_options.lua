@@ -53,7 +53,7 @@ local OPTIONS = {
 }
 
 local GATEWAY_USER = 'gateway'
--- roles/records.lua defines the functions. The gateway needs no other privilege.
+-- records/operations.lua lists what each function serves. The gateway needs no other privilege.
 local GATEWAY_FUNCTIONS = {
     'replicaset.status',
     'records.get',

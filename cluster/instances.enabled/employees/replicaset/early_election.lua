@@ -12,7 +12,6 @@ local candidate_backoff = require('replicaset.candidate_backoff')
 local leadership = require('replicaset.leadership')
 local members = require('replicaset.members')
 local peers = require('replicaset.peers')
-local trusted_clock = require('replicaset.trusted_clock')
 
 -- Seconds.
 local STAGGER = 0.03
@@ -26,8 +25,9 @@ local early_election = {}
 early_election.peers = {}
 
 -- Called by a peer that has found the leader's port closed.
-function early_election.is_leader_down(leader)
-    local peer = early_election.peers[leader]
+---@param request {leader: string}
+function early_election.is_leader_down(request)
+    local peer = early_election.peers[request.leader]
     local info = leadership.info()
     return {
         status = 'ok',
@@ -35,13 +35,11 @@ function early_election.is_leader_down(leader)
         log_length = candidate_backoff.log_length(),
         term = info.term,
         role = info.role,
-        -- For clock_survey.lua.
-        clock = trusted_clock.report(),
     }
 end
 
 local function ask_peers(leader)
-    return peers.ask_all(early_election.peers, 'replicaset.is_leader_down', {leader}, CALL_TIMEOUT)
+    return peers.ask_all(early_election.peers, 'replicaset.is_leader_down', {{op = 'is_leader_down', leader = leader}}, CALL_TIMEOUT)
 end
 
 -- How many of the followers that answered go before this one: those with a longer log, then those first by name.

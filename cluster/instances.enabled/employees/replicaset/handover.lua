@@ -21,7 +21,7 @@ function handover.announce(peers)
         return
     end
     for _, peer in pairs(peers or {}) do
-        local request = {leader = members.self(), term = info.term}
+        local request = {op = 'can_take_over', leader = members.self(), term = info.term}
         fibers.start_now('handover', function()
             peer:call('replicaset.can_take_over', {request}, box.cfg.replication_timeout)
         end)

@@ -45,7 +45,7 @@ end
 ---@return boolean
 local function has_log_of(leader)
     local peer = early_election.peers[leader]
-    local answer = peer and peer:call('replicaset.is_leader_down', {leader}, box.cfg.replication_timeout)
+    local answer = peer and peer:call('replicaset.is_leader_down', {{op = 'is_leader_down', leader = leader}}, box.cfg.replication_timeout)
     return answer ~= nil and answer.log_length <= candidate_backoff.log_length()
 end
 

@@ -34,7 +34,7 @@ end
 
 -- Has the target start an election. Returns nil, or the reason why it was not elected, as in `refused`.
 function native.transfer_to(peer, term, timeout)
-    local request = {leader = members.self(), term = term}
+    local request = {op = 'start_election', leader = members.self(), term = term}
     local answer = peer:call('replicaset.start_election', {request}, timeout)
     if answer ~= nil and answer.is_elected then
         return nil
@@ -100,7 +100,8 @@ end
 -- Step 1. Returns nil or the refusal.
 local function find_obstacle(peer, term, deadline)
     local function ask()
-        return peer:call('replicaset.can_take_over', {{leader = members.self(), term = term}}, 2 * box.cfg.replication_timeout)
+        local request = {op = 'can_take_over', leader = members.self(), term = term}
+        return peer:call('replicaset.can_take_over', {request}, 2 * box.cfg.replication_timeout)
     end
     -- A target that has just started can replicate before this node's next attempt to connect to it.
     local function is_connected_or_down()

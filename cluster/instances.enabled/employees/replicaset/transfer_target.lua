@@ -29,7 +29,7 @@ end
 -- this request may have waited in the socket of a frozen process: so the leader must confirm it.
 function transfer_target.start_election(request)
     local leader = early_election.peers[request.leader]
-    local transfer = {to = members.self(), term = request.term}
+    local transfer = {op = 'is_transferring', to = members.self(), term = request.term}
     local answer = leader ~= nil and leader:call('replicaset.is_transferring', {transfer}, CALL_TIMEOUT)
     local is_confirmed = answer and answer.is_transferring
     if not is_confirmed or box.info.election.term ~= request.term or candidate_backoff.is_orphan() then

@@ -1,18 +1,13 @@
 -- The declared spaces: their schema, which the leader creates, and the functions that the gateway and the peers call.
 local agreement = require('records.schema.agreement')
 local attempts = require('records.schema.attempts')
-local batches = require('records.read.batches')
-local candidate_backoff = require('replicaset.candidate_backoff')
 local change_log = require('records.changes.log')
 local clock_survey = require('replicaset.clock_survey')
 local checkpoint = require('records.rebuild.checkpoint')
 local comparison = require('records.comparison.comparison')
 local copier = require('records.rebuild.copier')
-local diagnosis = require('records.diagnosis')
-local early_election = require('replicaset.early_election')
 local entries = require('records.declaration.entries')
 local expiry = require('records.expiry.expiry')
-local failed_keys = require('records.write.failed_keys')
 local fiber = require('fiber')
 local globals = require('records.schema.globals')
 local grants = require('replicaset.grants')
@@ -23,39 +18,29 @@ local log_order = require('replicaset.log_order')
 local lua_memory = require('records.write.lua_memory')
 local outcomes = require('records.storage.outcomes')
 local own_file = require('records.releases.own_file')
-local pending_reasons = require('records.rebuild.pending_reasons')
+local previous_version = require('records.previous_version')
 local problems = require('records.declaration.problems')
 local process = require('replicaset.process')
-local read_changes = require('records.read.changes')
 local rebuild = require('records.rebuild.rebuild')
 local recorded_spaces = require('records.changes.recorded_spaces')
-local refusals = require('records.releases.refusals')
 local retention = require('records.changes.retention')
 local row_versions = require('records.storage.row_versions')
 local safe_snapshots = require('replicaset.safe_snapshots')
 local samples = require('records.catalog.samples')
 local schema = require('records.schema.schema')
 local shard = require('records.sharding.shard')
-local single_reads = require('records.read.single_reads')
 local slices = require('records.storage.slices')
-local snapshots = require('records.read.snapshots')
 local spaces = require('records.catalog.spaces')
-local status = require('records.status')
-local succession = require('replicaset.health.succession')
 local sweeper = require('records.storage.sweeper')
 local synchronous_schema = require('replicaset.health.synchronous_schema')
 local task_backlogs = require('records.tasks.backlogs')
-local task_calls = require('records.tasks.calls')
 local task_cleanup = require('records.tasks.cleanup')
-local transfer = require('replicaset.transfer')
-local transfer_target = require('replicaset.transfer_target')
 local trusted_clock = require('replicaset.trusted_clock')
 local upgrades = require('records.upgrades.upgrades')
 local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
 local withheld_spaces = require('records.releases.withheld_spaces')
 local word_backlog = require('records.storage.word_backlog')
-local write = require('records.write.write')
 
 -- The steps of commands are loaded now. By the time of their first call, an upgrade can have replaced the files.
 require('records.operator.archive')
@@ -64,83 +49,6 @@ require('records.operator.erasure')
 require('records.operator.members')
 require('records.operator.release')
 require('records.operator.undo')
-
--- The change log and snapshots have no function of their own, because an existing config.yaml would not grant it.
-local function get(request, ...)
-    if type(request) == 'table' and request.snapshot ~= nil then
-        return snapshots.serve(request, ...)
-    end
-    return (type(request) == 'table' and request.changes ~= nil and read_changes or single_reads.get)(request, ...)
-end
-
--- Batches have no function of their own, because an existing config.yaml would not grant it.
-local function pages(requests, ...)
-    return (batches.is_batch(requests) and batches.serve or single_reads.pages)(requests, ...)
-end
-
--- Wraps a function that reads rows, so that it refuses a gateway with replaced rules.
-local function unless_replaced(read)
-    return function(request, options, declaration_hash, ...)
-        return refusals.check_read(declaration_hash) or read(request, options, declaration_hash, ...)
-    end
-end
-
--- Tarantool gives each call a new Lua stack of 45 slots, which LuaJIT would double twice during a write. Adding as many slots at once
--- saves a tenth of the garbage of an update.
-local WRITE_STACK_SLOTS = 150
-local NO_VALUES = {}
-
--- LuaJIT enlarges the stack for the results of unpack(), although they are dropped.
-local function reserve_stack(slot_count)
-    unpack(NO_VALUES, 1, slot_count)
-end
-
-local function write_or_serve_queue(request, options, declaration_hash, ...)
-    reserve_stack(WRITE_STACK_SLOTS)
-    local is_about_tasks = task_calls.is_queue_request(request)
-    local refusal = refusals.check_write(is_about_tasks and entries.table_of(request.arguments).hash or declaration_hash)
-    if refusal ~= nil then
-        return refusal
-    elseif is_about_tasks then
-        return task_calls.serve(request)
-    elseif failed_keys.is_request(request) then
-        return failed_keys.serve(request)
-    end
-    return pending_reasons.complete(lua_memory.admit(write.write, request, options, declaration_hash, ...))
-end
-
--- The comparison of nodes has no function of its own, because an existing config.yaml would not grant it.
-local function diagnose_or_compare(request)
-    if type(request) == 'table' and request.compare ~= nil then
-        return comparison.serve(request)
-    end
-    return diagnosis()
-end
-
--- The questions of a sick leader have no function of their own, because an existing config.yaml would not grant it.
-local function can_take_over(request)
-    if request.sickness ~= nil then
-        return succession.answer(request)
-    end
-    return transfer_target.can_take_over(request)
-end
-
--- replicaset/default_options.lua grants them by name.
-local API = {
-    ['replicaset.status'] = status,
-    ['records.get'] = unless_replaced(get),
-    ['records.pages'] = unless_replaced(pages),
-    ['records.count'] = unless_replaced(single_reads.count),
-    ['records.write'] = write_or_serve_queue,
-    ['records.diagnosis'] = diagnose_or_compare,
-    ['replicaset.transfer_leadership'] = transfer.transfer_leadership,
-    -- For the peers.
-    ['replicaset.is_transferring'] = transfer.is_transferring,
-    ['replicaset.can_take_over'] = can_take_over,
-    ['replicaset.start_election'] = transfer_target.start_election,
-    ['replicaset.yield_candidacy'] = candidate_backoff.yield_candidacy,
-    ['replicaset.is_leader_down'] = early_election.is_leader_down,
-}
 
 local SETTINGS = {
     access = true, changes = true, idempotency_max_records = true, idempotency_ttl = true, isolation = true, read_own_writes = true,
@@ -256,7 +164,7 @@ end
 local function configure(config)
     local declared, mistakes = parse(config.spaces)
     last_parsed = nil
-    local published, unpublished = globals.publish(API)
+    local published, unpublished = globals.publish(previous_version.functions)
     running.mistakes, running.functions = validation.set(problems.texts(mistakes)), entries.sorted_keys(published)
     shard.configure({is_ensured = schema.is_ensured, can_differ = schema.can_differ, ensure_again = function() running.ensure_again() end})
     samples.take(declared)

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { systemClock } from '../../../base/clock.js';
 import type { TarantoolNode } from '../../../tarantool/node.js';
+import { sendRequest } from '../../../tarantool/operations.js';
 import { parseAs } from '../../../tarantool/node-status.js';
 
 /** A part of the primary index of a space. Its bounds are keys that a node has encoded. */
@@ -83,8 +84,8 @@ export async function callComparison<Result>(
   schema: z.ZodType<Result>,
 ): Promise<Result> {
   // MessagePack has no `undefined`.
-  const argument: unknown = JSON.parse(JSON.stringify(request));
-  const reply = await node.call('records.diagnosis', [argument], systemClock.now() + timeoutMs);
+  const keys: object = JSON.parse(JSON.stringify(request));
+  const reply = await sendRequest(node, { op: 'compare', ...keys }, systemClock.now() + timeoutMs);
   if (typeof reply['problem'] === 'string') throw new ComparisonRefusedError(reply['problem']);
   return parseAs(schema, reply['result'], `the result of ${request.compare}`);
 }

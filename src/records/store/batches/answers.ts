@@ -1,7 +1,9 @@
+import { BytesExceededError, FilterTooExpensiveError, ScanTooLongError } from '../../model/errors.js';
 import { parseRows, type Row } from '../../model/row.js';
 import { arePartialGroups } from '../../protocol/groups.js';
 import type { BatchReply } from '../../protocol/read-calls.js';
 import type { BatchAnswer, RepliesByKind } from '../../protocol/read-replies.js';
+import { recordDigests } from '../../protocol/repeated-reads.js';
 import { parsePosition } from '../../query/position.js';
 import type { ReadKind } from '../../query/read.js';
 import { chargeResponseBytes, minCountedBytes, type StoreOperation } from '../operation.js';
@@ -32,7 +34,8 @@ const costPerRowMs = 0.0015;
 
 /**
  * Settles the lookups that have a result, and puts the lookups whose keys the node has not reached back into their jobs. Returns the
- * recipients of the interrupted key, if any: the key that needs a longer call (`is_deferred`), or at which the call has timed out.
+ * recipients of the interrupted key, if any: the key that needs a longer call (`is_deferred`), at which the call has timed out,
+ * or that the node has refused (`findRefusal`).
  * @throws TypeError if the answer is malformed
  */
 export function deliverAnswer(
@@ -41,7 +44,7 @@ export function deliverAnswer(
   batch: BatchReply,
 ): readonly Recipient[] {
   const resultCount = answer.results.length;
-  const isInterrupted = answer.is_deferred === true || answer.is_timed_out === true;
+  const isInterrupted = answer.is_deferred === true || answer.is_timed_out === true || isRefused(answer);
   const reachedKeys = isInterrupted ? resultCount + 1 : resultCount;
   if (reachedKeys === 0 || reachedKeys > read.keys.length)
     throw new TypeError('An answer that does not fit its read');
@@ -73,13 +76,26 @@ export function deliverAnswer(
   return interrupted;
 }
 
+const isRefused = (answer: BatchAnswer): boolean =>
+  answer.too_expensive !== undefined || answer.exceeded !== undefined;
+
+/** Returns the error for a list that has spent its budget, or that must fit one call and does not. Null for any other answer. */
+export function findRefusal(answer: BatchAnswer): Error | null {
+  const { too_expensive: advice, exceeded, max = 0 } = answer;
+  if (advice !== undefined) return new FilterTooExpensiveError(advice);
+  if (exceeded === 'rows') return new ScanTooLongError(max, answer.missing_index);
+  return exceeded === 'bytes' ? new BytesExceededError('replyBytes', max) : null;
+}
+
 function parsePage(
   { space, selection }: ReadTemplate,
-  rows: unknown,
-  { columns }: BatchAnswer,
+  values: unknown,
+  { columns, digests }: BatchAnswer,
 ): readonly Row[] {
-  if (selection !== null && Array.isArray(rows)) return rows.map(selection.parseRow);
-  return parseRows(space, rows, columns);
+  const isPartial = selection !== null && Array.isArray(values);
+  const rows = isPartial ? values.map(selection.parseRow) : parseRows(space, values, columns);
+  recordDigests(rows, digests);
+  return rows;
 }
 
 function parseRowReplies(
@@ -103,7 +119,7 @@ function parseListReplies(
   answer: BatchAnswer,
   { fields, answeredBy }: BatchReply,
 ): readonly KeyReply[] {
-  const { kind, space } = template;
+  const { kind, space, isMerge } = template;
   const { results } = answer;
   const logPosition = kind === 'page' ? parsePosition(fields.positions[space.name]) : null;
   const job = recipients[0]?.job;
@@ -111,7 +127,8 @@ function parseListReplies(
   const isScan = hadEarlierCall || answer.seconds / results.length >= minScanSeconds;
 
   return results.map((result, index) => ({
-    rows: kind === 'page' ? parsePage(template, result, answer) : none,
+    rows: kind === 'page' && !isMerge ? parsePage(template, result, answer) : none,
+    merged: isMerge ? parseMerged(result) : undefined,
     count: kind === 'count' ? parseCount(result) : 0,
     groups: kind === 'groups' ? parseGroups(result) : none,
     scanned_to: index === results.length - 1 ? (answer.scanned_to ?? null) : null,
@@ -119,7 +136,7 @@ function parseListReplies(
     key_fields: answer.key_fields,
     has_skipped: answer.has_skipped?.[index],
     is_collated: answer.is_collated,
-    examined: Math.ceil(answer.examined / results.length),
+    examined: answer.spent ?? Math.ceil(answer.examined / results.length),
     missing_index: answer.missing_index ?? job?.step.missingIndex,
     isScan,
     buckets: answer.buckets,
@@ -132,6 +149,12 @@ function parseListReplies(
 
 function parseCount(result: unknown): number {
   if (typeof result !== 'number') throw new TypeError('A reply without a count');
+  return result;
+}
+
+function parseMerged(result: unknown): readonly number[] {
+  const isValid = Array.isArray(result) && result.every((position) => typeof position === 'number');
+  if (!isValid) throw new TypeError('A reply without the order of the keys');
   return result;
 }
 

@@ -1,7 +1,7 @@
 import { CancelledError } from '../../../replicaset/errors.js';
 import type { RepliesByKind } from '../../protocol/read-replies.js';
 import { fullBudget } from '../../protocol/reads.js';
-import type { ReadMode } from '../../query/read-mode.js';
+import { isBudgeted, type ReadMode } from '../../query/read-mode.js';
 import type { Read, ReadKind } from '../../query/read.js';
 import { findParent } from '../alike-reads.js';
 import type { StoreOperation } from '../operation.js';
@@ -40,14 +40,24 @@ export class BatchReader {
   }
 
   /** Resolves to the reply for one step. Rejects like its call, with ScanUnfinishedError, or with OverloadedError. */
-  read(read: Read, step: ReadStep, operation: StoreOperation): Promise<RepliesByKind[ReadKind]> {
+  read(requested: Read, step: ReadStep, operation: StoreOperation): Promise<RepliesByKind[ReadKind]> {
     return new Promise((resolve, reject) => {
       // Checked here, because a call that several operations share ignores their signals.
       if (operation.signal?.aborted === true) throw new CancelledError('The operation was canceled');
+      const read = this.#standsAlone(requested, step) ? { ...requested, parent: undefined } : requested;
       const key = read.kind === 'row' ? read.id : (findParent(read)?.id ?? null);
       const allowedStep = read.isTentative === true ? limitTentativeStep(read, step) : step;
       this.#add({ read, key, resolve, reject }, allowedStep, operation);
     });
+  }
+
+  /**
+   * True for a nested list that cannot share a read with the lists of other parents. A budget and a merge concern one list, and select-only
+   * mode limits the rows of each list.
+   */
+  #standsAlone(read: Read, step: ReadStep): boolean {
+    if (read.parent === undefined) return false;
+    return isBudgeted(read.mode) || step.merge !== undefined || this.#scope.isSelectOnly;
   }
 
   #add(lookup: Lookup, step: ReadStep, operation: StoreOperation): void {
@@ -71,10 +81,12 @@ export class BatchReader {
     scheduler.add(job);
   }
 
-  #getScheduler({ target, bookmark }: ReadMode): Scheduler {
+  #getScheduler({ target, bookmark, assurance }: ReadMode): Scheduler {
     const targetKey = target.kind === 'node' ? `node ${target.name}` : target.kind;
-    // A read with a bookmark waits until the node has the bookmarked write. With its own scheduler, it holds up no reads without one.
-    const key = bookmark === null ? targetKey : `bookmark ${targetKey}`;
+    // A read with a bookmark waits for the bookmarked write, and a linearizable read for a majority of the nodes. With their own
+    // scheduler, they hold up no other reads.
+    const waitsOnNode = bookmark !== null || assurance === 'linearizable';
+    const key = waitsOnNode ? `waiting ${targetKey}` : targetKey;
     const known = this.#schedulers.get(key);
     if (known !== undefined) return known;
 

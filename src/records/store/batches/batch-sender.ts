@@ -1,21 +1,22 @@
 import type { Clock } from '../../../base/clock.js';
 import { ClusterUnavailableError, NodeOutdatedError, NotAvailableError } from '../../../replicaset/errors.js';
-import type { ReplicaSet, ReplicaSetObserver } from '../../../replicaset/replica-set.js';
+import type {
+  ReplicaSet,
+  ReplicaSetObserver,
+  ReplicaSetRequestOptions,
+} from '../../../replicaset/replica-set.js';
 import type { ReplicaSetView } from '../../../replicaset/view.js';
 import { NodeError } from '../../../tarantool/errors.js';
 import { BytesExceededError, MomentLostError, NodeLimitError } from '../../model/errors.js';
 import { getBatch, type ReadCall } from '../../protocol/read-calls.js';
 import type { BatchAnswer } from '../../protocol/read-replies.js';
-import { combineCallOptions } from '../batcher.js';
-import type { CustomCodeReader } from '../custom-code-reader.js';
 import { splitIntoChunks } from '../joins/substitution.js';
 import { createLateReadError, noteWait } from '../late-reads.js';
 import type { StoreOperation } from '../operation.js';
 import type { ReadStep } from '../read-step.js';
-import { deliverAnswer } from './answers.js';
+import { deliverAnswer, findRefusal } from './answers.js';
 import { createTentativeReadError, type Lookup, type ReadJob } from './job.js';
 import { combineJobs, type Recipient, type SharedRead } from './shared-reads.js';
-import { canReadBatches } from './support.js';
 
 /*
  * A lookup waits for one row or one list, and a job has the lookups of one operation that differ only in their keys (job.ts). A call
@@ -26,8 +27,7 @@ import { canReadBatches } from './support.js';
 export interface BatchScope {
   readonly replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>;
   readonly clock: Clock;
-  /** Takes the reads that a node refuses as a batch. */
-  readonly fallback: Pick<CustomCodeReader, 'read'>;
+  readonly isSelectOnly: boolean;
 }
 
 /** Queues a lookup again, for another step. */
@@ -63,7 +63,7 @@ export class BatchSender {
    */
   send(jobs: readonly [ReadJob, ...ReadJob[]]): Promise<unknown> {
     const [{ mode, step, deadlineAt: firstDeadlineAt }] = jobs;
-    const { deadlineAt, signal = null } = combineCallOptions(jobs.map(({ operation }) => operation));
+    const { deadlineAt, signal } = combineCallOptions(jobs);
     let call: ReadCall = { mode, deadlineAt, signal };
     if (step.isScan === true) {
       const timeoutMs = Math.max(1, firstDeadlineAt - this.#scope.clock.now() - replyMarginMs);
@@ -82,8 +82,10 @@ export class BatchSender {
     const sentAt = clock.now();
     const viewAtSend = replicaSet.view;
     try {
-      const request = reads.map(({ template, keys }) => template.buildRequest(keys));
-      const batch = await getBatch(replicaSet, { space, request }, call);
+      const requests = reads.map(({ template, keys }) => template.buildRequest(keys));
+      // The rows that a rejected call has examined cannot be attributed to one of several reads. Each is then sent again alone.
+      const tally = reads.length === 1 ? reads[0]?.recipients[0]?.job.step.tally : undefined;
+      const batch = await getBatch(replicaSet, { space, reads: requests, tally }, call);
       this.#noteWaits(reads, batch.fields.answers, sentAt);
       reads.forEach((read, index) => {
         const answer = batch.fields.answers[index];
@@ -108,24 +110,20 @@ export class BatchSender {
     }
   }
 
-  /** Queues a lookup for a long call, unless such a call has just used up the time of its operation. */
+  /** Queues a lookup for a long call, unless the node has refused it, or such a call has just used up the time of its operation. */
   #continueAsScan({ job, lookup }: Recipient, answer: BatchAnswer): void {
     const missingIndex = answer.missing_index ?? job.step.missingIndex;
     const timeLeftMs = job.deadlineAt - this.#scope.clock.now();
     const isOutOfTime = answer.is_timed_out === true && timeLeftMs < 2 * replyMarginMs;
-    if (isOutOfTime) lookup.reject(createLateReadError(job.operation, missingIndex));
+    const refusal = findRefusal(answer);
+    if (refusal !== null) lookup.reject(refusal);
+    else if (isOutOfTime) lookup.reject(createLateReadError(job.operation, missingIndex));
     else if (lookup.read.isTentative === true) lookup.reject(createTentativeReadError(lookup.read));
     else this.#requeue(lookup, { ...job.step, missingIndex, isScan: true }, job.operation);
   }
 
   /** Handles the failure of a whole call: narrows it down to the reads or keys that cause it. */
   async #recover(reads: readonly SharedRead[], call: ReadCall, error: unknown): Promise<void> {
-    const isOutdated = error instanceof NodeOutdatedError;
-    if (isOutdated && (reads.length === 1 || !canReadBatches(this.#scope.replicaSet.view, call.mode))) {
-      for (const read of reads) this.#fallBack(read);
-      return;
-    }
-
     const canBeCausedByOneRead = singleReadErrors.some((kind) => error instanceof kind);
     const retries: SharedRead[] = [];
     for (const read of reads) {
@@ -135,11 +133,17 @@ export class BatchSender {
     }
     await Promise.all(retries.map((read) => this.#call([read], call)));
   }
+}
 
-  #fallBack({ recipients }: SharedRead): void {
-    for (const { job, lookup } of recipients)
-      this.#scope.fallback.read(lookup.read, job.step, job.operation).then(lookup.resolve, lookup.reject);
+/** A shared call has the latest deadline, and is not canceled when only one of its clients disconnects. */
+function combineCallOptions(jobs: readonly [ReadJob, ...ReadJob[]]): Required<ReplicaSetRequestOptions> {
+  let deadlineAt = -Infinity;
+  let signal = jobs[0].operation.signal ?? null;
+  for (const { operation } of jobs) {
+    deadlineAt = Math.max(deadlineAt, operation.deadlineAt);
+    if (operation.signal !== signal) signal = null;
   }
+  return { deadlineAt, signal };
 }
 
 /**

@@ -1,7 +1,8 @@
 import type { Id } from '../../model/ids.js';
 import { createPartialRowParser, type Row } from '../../model/row.js';
-import { isDerived, listAllFields, type Space, type SpaceField } from '../../model/space.js';
+import { findField, isDerived, listAllFields, type Space, type SpaceField } from '../../model/space.js';
 import { serializeListRequest, buildDerivedKeys } from '../../protocol/reads.js';
+import { isBudgeted, type ReadMode } from '../../query/read-mode.js';
 import type { Read, ReadKind } from '../../query/read.js';
 import { areAlike, findParent } from '../alike-reads.js';
 import { buildCountStepRequest, buildPageStepRequest, type ReadStep } from '../read-step.js';
@@ -15,6 +16,8 @@ interface Selection {
 /** The request for a read without its keys, which are the ids of rows or of the parents of lists. One request can carry many keys. */
 export class ReadTemplate {
   readonly kind: ReadKind;
+  /** True if the node only merges the keys of the pages of several shards. */
+  readonly isMerge: boolean;
   readonly space: Space;
   /** The serialized template. The keys of templates with the same text can be sent in one request. */
   readonly text: string;
@@ -25,8 +28,9 @@ export class ReadTemplate {
 
   constructor(read: Read, step: ReadStep) {
     this.kind = read.kind;
+    this.isMerge = step.merge !== undefined;
     this.space = read.space;
-    this.selection = getSelection(read);
+    this.selection = read.mode.hasDigests ? getDigestedSelection(read) : getSelection(read);
     this.#parentField = findParent(read)?.field.name ?? null;
 
     const request = read.kind === 'row' ? buildRowsRequest(read, step) : buildListRequest(read, step);
@@ -59,10 +63,10 @@ function buildListRequest(read: Read<'page' | 'count' | 'groups'>, step: ReadSte
     request,
     read.kind === 'page' ? buildPageStepRequest(read, step) : buildCountStepRequest(read, step),
   );
+  if (step.merge !== undefined) request['kind'] = 'merge';
   request['filter'] = findParent(read)?.sharedFilter ?? read.filter;
   if (read.kind === 'page' && read.omitsPosition === true) request['omits_positions'] = true;
-  // A list in a batch has no budget of examined rows: its deadline and its caller's share of the node's time limit it instead.
-  if ('budget' in request) delete request['budget'];
+  if ('budget' in request && !isBudgeted(read.mode)) delete request['budget'];
   return request;
 }
 
@@ -80,6 +84,17 @@ function getSelection({ kind, space, fields }: Read): Selection | null {
   selections.set(fields, selection);
   return selection;
 }
+
+/** A digest must be that of the values which the commit reads again: protocol/repeated-reads.ts. */
+function getDigestedSelection(read: Read): Selection | null {
+  const { select: names } = buildDerivedKeys(read);
+  if (names === undefined) return null;
+  const fields = names.map((name) => findField(name, read.space));
+  return { names, parseRow: createPartialRowParser(read.space, fields) };
+}
+
+const haveAlikeModes = (a: ReadMode, b: ReadMode): boolean =>
+  a === b || (a.hasDigests === b.hasDigests && isBudgeted(a) === isBudgeted(b));
 
 interface CachedTemplate {
   readonly read: Read;
@@ -109,7 +124,8 @@ export class TemplateCache {
     const { buckets, sendsRule } = step;
     const recent = this.#bySpace.get(read.space) ?? [];
     for (const cached of recent) {
-      if (areAlike(cached.read, read) && cached.buckets === buckets && cached.sendsRule === sendsRule)
+      const hasSameStep = cached.buckets === buckets && cached.sendsRule === sendsRule;
+      if (hasSameStep && areAlike(cached.read, read) && haveAlikeModes(cached.read.mode, read.mode))
         return cached.template;
     }
 

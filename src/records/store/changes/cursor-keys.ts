@@ -58,7 +58,7 @@ export class CursorKeys {
     if (this.#key === null) return true;
     const signature = inspectSignature(cursor, this.#key.secret);
     if (signature !== 'missing') return signature === 'valid';
-    // Only for the upgrade from version 0.10.0, whose gateways sign nothing.
+    // Clients can still have cursors from before the key was created.
     return this.#key.acceptsUnsigned && !readsWholeLog(space, cursor);
   }
 

@@ -36,6 +36,7 @@ interface StepRequest<Kind extends ReadKind> {
 type ShardParts<Kind extends ListKind> = readonly (ListPart<Kind> & ScatterReply<RepliesByKind[Kind]>)[];
 
 interface ShardedReadOptions {
+  readonly isSelectOnly: boolean;
   readonly clock: Clock;
 }
 
@@ -155,7 +156,7 @@ export class ShardedReads {
     return replies.map((reply) => {
       // Continues a scan that the node has stopped early, for the buckets of this reply only.
       const resume: ListPart<Kind>['resume'] = async (nextStep) => {
-        assertCanContinue(reply.result, read.mode, { operation, now: this.#options.clock.now() });
+        assertCanContinue(reply.result, { operation, now: this.#options.clock.now() });
         return this.#scatter({ read, step: nextStep, operation }, reply);
       };
       return Object.assign(reply, { step, operation, resume });
@@ -231,7 +232,7 @@ export class ShardedReads {
 
     const reader = new ShardReader(shard.replicaSet, {
       clock: this.#options.clock,
-      target: { buckets: true },
+      isSelectOnly: this.#options.isSelectOnly,
       shardName: () => shard.name,
     });
     this.#readers.set(shard, reader);

@@ -10,12 +10,8 @@ import type { Space } from '../../model/space.js';
 import { callDryRun } from '../../protocol/dry-runs.js';
 import { encodeRepeatedRead } from '../../protocol/repeated-reads.js';
 import { parseRejection } from '../../protocol/rejection.js';
-import {
-  encodeAccess,
-  buildWriteArguments,
-  type WriteAttempt,
-  type WriteRequest,
-} from '../../protocol/writes.js';
+import { encodeTaskStarts } from '../../protocol/task-calls.js';
+import { encodeAccess, type WriteRequest } from '../../protocol/writes.js';
 import { leaderMode } from '../../query/read-mode.js';
 import type { RowReadable, PlacedRead } from '../../query/read.js';
 import {
@@ -51,8 +47,6 @@ export interface GrowingWrite extends Pick<Write, 'spaces' | 'steps'> {
   readonly start: { readonly idempotencyKey: string } | { readonly bucket: number };
 }
 
-type SendOptions = ReplicaSetRequestOptions & Pick<WriteAttempt, 'author'>;
-
 interface ShardedWriteScope {
   readonly spaces: readonly Space[];
   /** Opens a reader that applies no row-level rules. */
@@ -81,7 +75,7 @@ export class ShardedWrites {
    * Reads what the writing node cannot see on other shards, and sends the write. Rejects like `ReplicaSet.write`,
    * like a read, or with SeveralShardsError.
    */
-  async send(request: WriteRequest, write: Write, options: SendOptions): Promise<Reply> {
+  async send(request: WriteRequest, write: Write, options: ReplicaSetRequestOptions): Promise<Reply> {
     let prepared: WriteRequest;
     try {
       prepared = await this.#prepare(request, write, options);
@@ -90,17 +84,26 @@ export class ShardedWrites {
       if (stored?.status !== 'ok') throw error;
       return stored;
     }
-    return this.#sendPrepared(prepared, await this.#addTaskStarts(write, options), options);
+    await this.#addTaskStarts(prepared, write, options);
+    return this.#sendPrepared(prepared, write, options);
   }
 
-  async #addTaskStarts(write: Write, options: SendOptions): Promise<Write> {
-    if (write.mode !== 'code' || write.enqueued === undefined) return write;
+  async #addTaskStarts(
+    prepared: WriteRequest,
+    write: Write,
+    options: ReplicaSetRequestOptions,
+  ): Promise<void> {
+    if (prepared.task_starts === undefined || write.mode !== 'code' || write.enqueued === undefined) return;
     const scope = { ...options, shards: this.#router.shards.all, clock: this.#scope.clock };
-    return { ...write, enqueued: await completeTaskStarts(write.enqueued, scope) };
+    prepared.task_starts = encodeTaskStarts(await completeTaskStarts(write.enqueued, scope));
   }
 
   /** A retry needs nothing from other shards if the first attempt was applied. Null if its own shard cannot tell. */
-  async #findStoredReply(request: WriteRequest, write: Write, options: SendOptions): Promise<Reply | null> {
+  async #findStoredReply(
+    request: WriteRequest,
+    write: Write,
+    options: ReplicaSetRequestOptions,
+  ): Promise<Reply | null> {
     const owner = this.#router.map.findOwner(this.#chooseFirstBucket(request, write));
     if (owner?.replicaSet.view.leader == null) return null;
     const probe = { ...request, findings: null, is_probe: true } as const;
@@ -110,7 +113,11 @@ export class ShardedWrites {
     }).catch(() => null);
   }
 
-  async #prepare(request: WriteRequest, write: Write, options: SendOptions): Promise<WriteRequest> {
+  async #prepare(
+    request: WriteRequest,
+    write: Write,
+    options: ReplicaSetRequestOptions,
+  ): Promise<WriteRequest> {
     const { spaces } = this.#scope;
     // Findings are facts that the writing node needs from other shards, such as whether a referenced row exists.
     const needsLookups = write.steps.some((step) => needsFindings(step, spaces));
@@ -126,7 +133,11 @@ export class ShardedWrites {
     return prepared;
   }
 
-  async #sendPrepared(prepared: WriteRequest, write: Write, options: SendOptions): Promise<Reply> {
+  async #sendPrepared(
+    prepared: WriteRequest,
+    write: Write,
+    options: ReplicaSetRequestOptions,
+  ): Promise<Reply> {
     const sendTo = (bucket: number) => this.#sendToBucket({ ...prepared, bucket }, write, options);
     let reply = await sendTo(this.#chooseFirstBucket(prepared, write));
     // If the rows are on another shard than the first bucket, the node rejects with FORWARDED, and names the bucket of the rows.
@@ -173,7 +184,7 @@ export class ShardedWrites {
   }
 
   /** Looks up the rows and references of the steps on other shards. */
-  #readFindings({ steps, access }: Write, options: SendOptions) {
+  #readFindings({ steps, access }: Write, options: ReplicaSetRequestOptions) {
     return readFindings(steps, {
       spaces: this.#scope.spaces,
       bucketCount: this.#router.bucketCount,
@@ -217,16 +228,15 @@ export class ShardedWrites {
   async #sendToBucket(
     request: WriteRequest & { readonly bucket: number },
     write: Write,
-    options: SendOptions,
+    options: ReplicaSetRequestOptions,
   ): Promise<Reply> {
     const attempts: FailedAttempts[] = [];
     const onRetried = (failed: readonly FailedAttempts[]) => void attempts.push(...failed);
     try {
       return await this.#router.callBucketOwner(request.bucket, options, (shard) => {
         for (const space of write.spaces) assertSameSharding(space, shard, this.#router.bucketCount);
-        const args = buildWriteArguments(write, request, options.author);
-        if (write.mode === 'dryRun') return callDryRun(shard.replicaSet, args, options);
-        return shard.replicaSet.write('records.write', args, { ...options, onRetried });
+        if (write.mode === 'dryRun') return callDryRun(shard.replicaSet, request, options);
+        return shard.replicaSet.write(request, { ...options, onRetried });
       });
     } catch (error) {
       throw toOutcomeUnknownError(attempts, error) ?? error;

@@ -53,7 +53,7 @@ describe('reading', () => {
       e100: null,
     });
     expect(gateway.replicaSet.calls).toMatchObject([
-      { argument: [{ space: 'employees', ids: { length: 100 } }] },
+      { reads: [{ space: 'employees', ids: { length: 100 } }] },
     ]);
   });
 
@@ -93,7 +93,7 @@ describe('reading', () => {
 
   test('the total is counted only when it is asked for', async () => {
     await gateway.post('{ employees { nodes { id } } }');
-    expect(gateway.replicaSet.calls.map(({ fn }) => fn)).toEqual(['records.pages']);
+    expect(gateway.replicaSet.calls.map(({ request }) => request.op)).toEqual(['read']);
   });
 
   test.each([
@@ -257,7 +257,7 @@ describe('writing', () => {
     const first = await gateway.post(query, {}, { 'idempotency-key': 'op' });
     expect(first.body.data).toEqual({ a: { employee: { id: '3' } }, b: { employee: { id: '4' } } });
     expect((await gateway.post(query, {}, { 'idempotency-key': 'op' })).body).toEqual(first.body);
-    expect(gateway.replicaSet.writes.map(({ argument }) => argument)).toMatchObject([
+    expect(gateway.replicaSet.writes.map(({ request }) => request)).toMatchObject([
       { request_id: 'op' },
       { request_id: 'op:b' },
       { request_id: 'op' },

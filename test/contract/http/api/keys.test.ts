@@ -135,10 +135,10 @@ test('the schema has only mutations that can work, and says what is weaker', asy
 test('what the cluster lacks fails only the requests that need it', async () => {
   const lack = { code: 'NOT_AVAILABLE', message: 'Add an index' };
   const stored = createRecords();
-  vi.spyOn(gateway.replicaSet.records, 'call').mockImplementation((fn, argument, now) =>
-    fn === 'records.write' || JSON.stringify(argument).includes('"descending":true')
+  vi.spyOn(gateway.replicaSet.records, 'call').mockImplementation((request, now) =>
+    request.op === 'write' || JSON.stringify(request).includes('"descending":true')
       ? { status: 'rejected', ...lack }
-      : stored.call(fn, argument, now),
+      : stored.call(request, now),
   );
   expect(await ask(addCopy)).toEqual(lack);
   const { body } = await gateway.post(

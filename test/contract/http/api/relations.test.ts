@@ -20,7 +20,7 @@ beforeEach(async () => {
 afterEach(() => gateway.stop());
 
 const idsOf = (name: string) => [...gateway.replicaSet.records.space(name).rows.keys()];
-const callsOf = (): readonly string[] => gateway.replicaSet.calls.map(({ fn }) => fn);
+const callsOf = (): readonly string[] => gateway.replicaSet.calls.map(({ request }) => request.op);
 
 test('equal reads of two spaces do not share a result', async () => {
   const { body } = await gateway.post(`{
@@ -125,8 +125,8 @@ describe('relations of many rows', () => {
       { department: { title: 'Department 2' } },
       { department: { title: 'Department 3' } },
     ]);
-    expect(callsOf()).toEqual(['records.pages', 'records.pages']);
-    expect(gateway.replicaSet.calls[1]?.argument).toMatchObject([
+    expect(callsOf()).toEqual(['read', 'read']);
+    expect(gateway.replicaSet.calls[1]?.reads).toMatchObject([
       { kind: 'rows', space: 'departments', ids: { length: 20 } },
     ]);
   });
@@ -144,7 +144,7 @@ describe('relations of many rows', () => {
       },
     });
     expect(nodes[49]).toEqual({ employees: { nodes: [], pageInfo: { hasNextPage: false } } });
-    expect(callsOf()).toEqual(['records.pages', 'records.pages']);
+    expect(callsOf()).toEqual(['read', 'read']);
   });
 });
 
@@ -155,8 +155,8 @@ describe('relations are read', () => {
       b: departments(read: {node: "instance003"}) { nodes { head { id } } }
       c: employee(id: 1) { department { id } }
     }`);
-    const kinds = gateway.replicaSet.calls.flatMap(({ argument, target }) =>
-      [argument].flat().map((read) => `${Object(read).kind} ${target.kind}`),
+    const kinds = gateway.replicaSet.calls.flatMap(({ reads, target }) =>
+      reads.map(({ kind }) => `${kind} ${target.kind}`),
     );
     expect(kinds.toSorted()).toEqual([
       'count replica',
@@ -174,7 +174,7 @@ describe('relations are read', () => {
     expect(body).toMatchObject({
       data: { department: { employees: { totalCount: 2 } } },
     });
-    expect(callsOf()).toEqual(['records.pages']);
+    expect(callsOf()).toEqual(['read']);
   });
 
   test('with their errors only if their parent exists', async () => {

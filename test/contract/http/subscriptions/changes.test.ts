@@ -120,9 +120,7 @@ test('the relations of each event have their own deadline', async () => {
   clock.advance(60_000);
   await update('salary: 30');
   expect(changesIn(await received(2))[1]).toEqual({ employee: { department: { title: 'Research' } } });
-  const read = gateway.replicaSet.calls.findLast(
-    ({ argument }) => Object(argument)[0]?.space === 'departments',
-  );
+  const read = gateway.replicaSet.calls.findLast(({ reads }) => reads[0]?.space === 'departments');
   expect(read?.deadlineAt).toBeGreaterThan(clock.now());
 });
 

@@ -60,15 +60,15 @@ const createExistingSpaces = `
 const recordReads = `
   rawset(_G, 'seen_reads', {})
   local pages, get = records.pages, records.get
-  records.pages = function(requests, ...)
-      for _, request in ipairs(requests) do
+  records.pages = function(batch)
+      for _, request in ipairs(batch.reads) do
           local keys = request.ids or request.each and request.each.values or {true}
           table.insert(seen_reads, request.space .. ' ' .. #keys)
       end
-      return pages(requests, ...)
+      return pages(batch)
   end
   records.get = function(request, ...)
-      if request.changes ~= nil and request.changes.from == nil then table.insert(seen_reads, 'end of ' .. request.space) end
+      if request.op == 'read_changes' and request.from == nil then table.insert(seen_reads, 'end of ' .. request.space) end
       return get(request, ...)
   end`;
 

@@ -13,7 +13,7 @@ const delayReplies = `
   local get = records.get
   records.get = function(request, ...)
       local reply = get(request, ...)
-      local has_entries = request.changes ~= nil and reply.entries ~= nil and #reply.entries > 0
+      local has_entries = reply.entries ~= nil and #reply.entries > 0
       if has_entries and late_logs[request.space] then
           rawset(_G, 'late_replies', (rawget(_G, 'late_replies') or 0) + 1)
           require('fiber').sleep(delay)

@@ -19,12 +19,12 @@ const updateMissingSales: Script<Name> = async ({ sales }) => {
 };
 
 const countCalls = `rawset(_G, 'get_count', 0)
-  local get = records.get
-  records.get = function(request, ...)
-    if request.changes == nil then
+  local pages = records.pages
+  records.pages = function(batch)
+    if batch.reads[1].kind == 'rows' then
       get_count = get_count + 1
     end
-    return get(request, ...)
+    return pages(batch)
   end`;
 
 describe('the cost of serializable code', alsoOnTarantool2, () => {

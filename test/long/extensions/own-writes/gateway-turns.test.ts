@@ -83,13 +83,13 @@ describe('two gateways that contend for a row', alsoOnTarantool2, () => {
     expectTurn((id) => countSales(id, loopRounds), loopRounds),
   );
 
-  const exchange = (add: readonly string[], find: readonly string[]) => call({ failed_keys: { add, find } });
+  const exchange = (add: readonly string[], find: readonly string[]) =>
+    call({ op: 'failed_keys', add, find });
 
   test('the leader recognizes the keys of failed requests, and forgets the oldest', async () => {
     expect(await exchange([], ['first'])).toEqual({ status: 'ok', found: [] });
     expect(await exchange(['first'], ['first', 'other'])).toEqual({ status: 'ok', found: ['first'] });
-    const addMany =
-      'for i = 1, 100000 do records.write({failed_keys = {add = {tostring(i)}, find = {}}}) end';
+    const addMany = `for i = 1, 100000 do records.write({op = 'failed_keys', add = {tostring(i)}, find = {}}) end`;
     await cluster().evaluate('only', addMany);
     expect(await exchange([], ['first', '50001'])).toMatchObject({ found: ['50001'] });
     expect(await exchange(['k'.repeat(129)], [])).toMatchObject({ code: 'UNSUPPORTED' });

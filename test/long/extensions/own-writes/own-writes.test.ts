@@ -190,7 +190,7 @@ describe('custom code', alsoOnTarantool2, () => {
     using read = vi.spyOn(Router.prototype, 'read');
     ids.push(await addNote('d'));
     expect(await readTexts()).toEqual(['a', 'b', 'c', 'd']);
-    expect(read.mock.calls.filter(([, [request]]) => 'ids' in asObject(request))).toHaveLength(1);
+    expect(read.mock.calls.filter(([request]) => JSON.stringify(request).includes('"ids":'))).toHaveLength(1);
 
     const changeLast = () => run((db) => db.notes.update(ids[3] ?? 0, { text: 'new' }));
     let change: Promise<unknown> | undefined;
@@ -212,7 +212,7 @@ describe('custom code', alsoOnTarantool2, () => {
 
     using read = vi.spyOn(Router.prototype, 'read');
     expect(await callWithIds([], countNotesOfClubs())).toBe(3);
-    expect(read.mock.calls.filter(([, [request]]) => 'ids' in asObject(request))).toHaveLength(1);
+    expect(read.mock.calls.filter(([request]) => JSON.stringify(request).includes('"ids":'))).toHaveLength(1);
     expect(await callWithIds([], countNotesOfClubs(ids[1]))).toBe(2);
   });
 

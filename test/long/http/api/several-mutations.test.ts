@@ -65,12 +65,12 @@ const answer = z.object({
 function failMidway({ isApplied }: { readonly isApplied: boolean }): () => void {
   const { replicaSet } = gateway;
   let writes = 0;
-  replicaSet.beforeCall = ({ fn, argument }) => {
+  replicaSet.beforeCall = ({ request }) => {
     writes += 1;
     if (writes < 16) return;
     if (writes > 16)
       throw new ClusterUnavailableError({ summary: 'x', term: 1, lastLeader: null, waitedMs: 0 });
-    if (isApplied) replicaSet.records.call(fn, argument, Date.now());
+    if (isApplied) replicaSet.records.call(request, Date.now());
     throw new OutcomeUnknownError({ message: 'x', node: 'instance001' });
   };
   return () => {

@@ -65,12 +65,20 @@ test('a migration adds a field and an index while gateways write; an old node ca
   const [first = '', second = ''] = cluster().names.filter((name) => name !== old);
   await restart(first);
   expect(await versions()).toEqual([1, 1, 1]);
-  await cluster().call(old, 'replicaset.transfer_leadership', { to: first, timeout: 5 });
+  await cluster().call(old, 'replicaset.transfer_leadership', {
+    op: 'transfer_leadership',
+    to: first,
+    timeout: 5,
+  });
   await waitFor('every node is of version 2', async () => (await versions()).every((each) => each === 2));
   await Promise.all(writers.map((each) => each.waitForProgress()));
 
   // A leader that is not upgraded yet must keep the new field and index.
-  await cluster().call(first, 'replicaset.transfer_leadership', { to: second, timeout: 5 });
+  await cluster().call(first, 'replicaset.transfer_leadership', {
+    op: 'transfer_leadership',
+    to: second,
+    timeout: 5,
+  });
   await Promise.all(writers.map((each) => each.waitForProgress()));
   await restart(second);
   await restart(old);

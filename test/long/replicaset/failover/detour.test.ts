@@ -204,7 +204,11 @@ describe('no write fails', needs('Tarantool 3'), () => {
     const hidden = cluster().names.find((name) => name !== leader) ?? '';
     await cluster().links.partition('gateway', hidden);
     await whileWriting({ url, replicaSet }, async () => {
-      await cluster().call(leader, 'replicaset.transfer_leadership', { to: hidden, timeout: 4 });
+      await cluster().call(leader, 'replicaset.transfer_leadership', {
+        op: 'transfer_leadership',
+        to: hidden,
+        timeout: 4,
+      });
       await waitForDetour();
       expect(replicaSet.view.leader).toBe(hidden);
     });
@@ -231,7 +235,7 @@ const connectToFollower = async () => {
   const connection = await cluster().connect(cluster().names.find((name) => name !== leader) ?? '');
   onTestFinished(() => connection.stop());
   const send = (request: object) =>
-    connection.call('replicaset.status', [null, request], performance.now() + 10_000);
+    connection.call('replicaset.status', [{ op: 'tunnel', ...request }], performance.now() + 10_000);
   return { connection, send };
 };
 
@@ -248,9 +252,9 @@ describe('a tunnel', () => {
     guest.start();
     onTestFinished(() => guest.stop());
     await waitFor('the tunnel is open', () => guest.phase.phase === 'ready');
-    await expect(guest.call('records.pages', [[]], performance.now() + 10_000)).rejects.toThrow(
-      "denied for user 'guest'",
-    );
+    await expect(
+      guest.call('records.pages', [{ op: 'read', reads: [] }], performance.now() + 10_000),
+    ).rejects.toThrow("denied for user 'guest'");
   });
 
   test('leads only to another member, and refuses what could reorder or pile up bytes', async () => {

@@ -89,6 +89,7 @@ describe('right after the restart of a follower, one election is enough', withVo
     const { leader, follower, term } = await restartFollower();
     const transfer = async () => {
       const reply = await cluster().call(leader, 'replicaset.transfer_leadership', {
+        op: 'transfer_leadership',
         to: follower,
         timeout: 4,
       });

@@ -76,7 +76,12 @@ describe('A replica set', needs('Tarantool 3'), () => {
       resignation,
     });
     const transfer = { to: leader, timeout: 4 };
-    expect(await cluster().call(next, 'replicaset.transfer_leadership', transfer)).toMatchObject({
+    expect(
+      await cluster().call(next, 'replicaset.transfer_leadership', {
+        op: 'transfer_leadership',
+        ...transfer,
+      }),
+    ).toMatchObject({
       reason: 'NOT_READY',
     });
     await cure();

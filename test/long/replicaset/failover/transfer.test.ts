@@ -158,7 +158,7 @@ describe('a transfer is refused and the leader continues', () => {
 test('a node starts no election if the leader does not confirm the transfer', async () => {
   const { term } = await cluster().status(leader);
   const chunk = 'return replicaset.start_election(...).is_elected';
-  expect(await cluster().evaluate(target, chunk, { leader, term })).toBe(false);
+  expect(await cluster().evaluate(target, chunk, { op: 'start_election', leader, term })).toBe(false);
   expect(await cluster().status(leader)).toMatchObject({ role: 'leader', term });
 });
 

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { systemClock } from '../../../../src/base/clock.js';
 import { NodeError } from '../../../../src/tarantool/errors.js';
 import type { TarantoolNode } from '../../../../src/tarantool/node.js';
+import { expiresIn } from '../../../../tools/testkit/node-clock.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
 import { Load } from '../../../support/load/load.js';
@@ -23,8 +24,8 @@ interface Outcome {
 async function send(connection: TarantoolNode, names: readonly string[]): Promise<readonly Outcome[]> {
   return Promise.all(
     names.map(async (name): Promise<Outcome> => {
-      const deadline = Date.now() + farAheadMs;
-      const request = writeRequest('add', { rows: [[null, name, 'Ghost', 1]] }, { deadline });
+      const deadline = { expires_at: expiresIn(farAheadMs) };
+      const request = writeRequest('add', { rows: [[null, name, 'Ghost', 1]] }, deadline);
       try {
         await connection.call('records.write', [request], systemClock.now() + farAheadMs);
         return { name, told: 'acknowledged' };

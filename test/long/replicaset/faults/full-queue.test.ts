@@ -35,7 +35,7 @@ const writers = {
   'a gateway': `function(id, text)
       local request = {
           space = 'notes', operation = 'add', arguments = {rows = {{id, text}}},
-          request_id = require('uuid').str(), deadline = 1000 * (os.time() + 60),
+          op = 'write', request_id = require('uuid').str(), expires_at = require('clock').monotonic() + 60,
       }
       local reply
       repeat reply = records.write(request) until reply.code ~= 'TRY_AGAIN'

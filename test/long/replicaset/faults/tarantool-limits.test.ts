@@ -113,7 +113,7 @@ describe('At the limits of Tarantool', needs('Tarantool 3'), () => {
         require('fiber').create(function()
             local request = {
                 space = 'notes', operation = 'add', arguments = {rows = {{id, id .. ('x'):rep(bytes)}}},
-                request_id = require('uuid').str(), deadline = 1000 * (os.time() + 60),
+                op = 'write', request_id = require('uuid').str(), expires_at = require('clock').monotonic() + 60,
             }
             local succeeded, reply = pcall(records.write, request)
             table.insert(codes, succeeded and (reply.code or reply.status) or tostring(reply))

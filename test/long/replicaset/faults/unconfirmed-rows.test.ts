@@ -2,9 +2,10 @@
 import { afterEach, expect, test } from 'vitest';
 import { systemClock } from '../../../../src/base/clock.js';
 import type { TarantoolNode } from '../../../../src/tarantool/node.js';
+import { expiresIn } from '../../../../tools/testkit/node-clock.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
-import { type Seen, readSalary } from '../../../support/reads.js';
+import { readOnNode, type Seen, readSalary } from '../../../support/reads.js';
 import { waitForReplication } from '../../../support/replication.js';
 import { add, writeRequest } from '../../../support/writes.js';
 
@@ -31,8 +32,8 @@ test.each(['frozen', 'killed'] as const)(
       followers.map((name) => (end === 'frozen' ? cluster().freeze(name) : cluster().kill(name))),
     );
     // Sent together, so that reads arrive before and after the row is in the log.
-    const deadline = Date.now() + farAheadMs;
-    const pending = writeRequest('update', { id, changes: { salary: 2 } }, { deadline });
+    const deadline = { expires_at: expiresIn(farAheadMs) };
+    const pending = writeRequest('update', { id, changes: { salary: 2 } }, deadline);
     const told = socket.call('records.write', [pending], systemClock.now() + farAheadMs).then(
       ({ status }) => status,
       () => 'refused',
@@ -51,14 +52,14 @@ test.each(['frozen', 'killed'] as const)(
     else await cluster().restart(...followers);
     const next = await cluster().waitForLeader();
     const answer = await told;
-    const now = await cluster().call(
+    const now = await readOnNode(
+      cluster(),
       next,
-      'records.get',
-      { space: 'employees', ids: [id] },
+      { kind: 'rows', space: 'employees', ids: [id] },
       { consistency: 'linearizable' },
     );
     // Without an acknowledgement both are possible, because the row was in one log.
-    expect(Object(now).rows[0][3]).toBeOneOf(answer === 'ok' ? [2] : [1, 2]);
+    expect(now.rows[0][3]).toBeOneOf(answer === 'ok' ? [2] : [1, 2]);
   },
 );
 
@@ -73,10 +74,13 @@ test('a leader whose followers are frozen counts only rows that are on a majorit
   connection = await cluster().connect(leader);
   const socket = connection;
   const count = async (filter: object): Promise<number | 'refused'> => {
-    const options = { consistency: 'leader', deadline: Date.now() + farAheadMs };
-    const request = { space: 'employees', filter };
-    return socket.call('records.count', [request, options], systemClock.now() + farAheadMs).then(
-      (reply) => Number(Object(reply).count),
+    const request = {
+      op: 'read',
+      reads: [{ kind: 'count', space: 'employees', filter }],
+      consistency: 'leader',
+    };
+    return socket.call('records.pages', [request], systemClock.now() + farAheadMs).then(
+      (reply) => Number(Object(reply).answers[0].results[0]),
       () => 'refused',
     );
   };
@@ -84,10 +88,10 @@ test('a leader whose followers are frozen counts only rows that are on a majorit
   const [all, some] = [await count({}), await count(workers)];
 
   await Promise.all(followers.map((name) => cluster().freeze(name)));
-  const deadline = Date.now() + farAheadMs;
+  const deadline = { expires_at: expiresIn(farAheadMs) };
   const told = [
-    writeRequest('remove', { id: 2_000 }, { deadline }),
-    writeRequest('add', { rows: [2_002, 2_003, 2_004].map((id) => [id, 'New', 'Worker', 1]) }, { deadline }),
+    writeRequest('remove', { id: 2_000 }, deadline),
+    writeRequest('add', { rows: [2_002, 2_003, 2_004].map((id) => [id, 'New', 'Worker', 1]) }, deadline),
   ].map((request) =>
     socket.call('records.write', [request], systemClock.now() + farAheadMs).then(
       () => 'answered',

@@ -31,7 +31,7 @@ const writers = {
   'a gateway': `function(name)
       local request = {
           space = 'employees', operation = 'add', arguments = {rows = {{box.NULL, name, 'Clerk', 1}}},
-          request_id = require('uuid').str(), deadline = 1000 * (os.time() + 10),
+          op = 'write', request_id = require('uuid').str(), expires_at = require('clock').monotonic() + 10,
       }
       repeat
           local reply = records.write(request)

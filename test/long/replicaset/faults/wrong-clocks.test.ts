@@ -100,7 +100,11 @@ describe('three nodes', needs('faketime'), () => {
     await cluster().restart(...cluster().names);
     await waitFor(`${fast} leads`, async () => {
       const leader = await cluster().waitForLeader();
-      await cluster().call(leader, 'replicaset.transfer_leadership', { to: fast, timeout: 4 });
+      await cluster().call(leader, 'replicaset.transfer_leadership', {
+        op: 'transfer_leadership',
+        to: fast,
+        timeout: 4,
+      });
       return leader === fast;
     });
     await cluster().kill(cluster().names.find((name) => name !== fast) ?? '');

@@ -44,15 +44,21 @@ const mostCalls = (work: string) => `
 
 const conditions = `require('records.read.conditions')`;
 
+const readInLua = (read: string, options = '') =>
+  `records.pages({op = 'read', reads = {{${read}}}, ${options}})`;
+
 test('a scan stops after one slow row', async () => {
-  const count = `return require('records.read.single_reads').count({space = 'items', filter = {name = {contains = 'x'}}}).examined`;
+  const count = `return ${readInLua(`kind = 'count', space = 'items', filter = {name = {contains = 'x'}}`)}.answers[1].examined`;
   expect(await withSlow(conditions, 'matches', count)).toBe(1);
 });
 
 test('a sort yields after each slow row', async () => {
-  const sort = `records.pages({{space = 'items', order = 'name', limit = 10, filter = {id = {lte = 5}, name = {ne = 'x'}}}})`;
-  // A row has two conditions. The short attempt is given up after two rows, and the long one tests all five.
-  expect(await withSlow(conditions, 'matches', mostCalls(sort))).toEqual({ most: 4, calls: 14 });
+  const sort = readInLua(
+    `kind = 'page', space = 'items', order = 'name', limit = 10, filter = {id = {lte = 5}, name = {ne = 'x'}}`,
+    'timeout = 10',
+  );
+  // Each of the five rows has two conditions.
+  expect(await withSlow(conditions, 'matches', mostCalls(sort))).toEqual({ most: 2, calls: 10 });
 });
 
 test('a backfill commits after each slow row', async () => {
@@ -95,7 +101,7 @@ const countKinds = async () => {
 
 describe('row versions', needs('Tarantool 3'), () => {
   const versions = `require('records.storage.row_versions')`;
-  const groups = `require('records.read.single_reads').count({space = 'items', groups = {by = {{field = 'kind'}}}})`;
+  const groups = `${readInLua(`kind = 'count', space = 'items', groups = {by = {{field = 'kind'}}}`)}.answers[1]`;
 
   test('are freed after a large transaction, without further writes', async () => {
     const left = await lua(`
@@ -107,7 +113,7 @@ describe('row versions', needs('Tarantool 3'), () => {
   });
 
   test('a count of groups stops after one slow group', async () => {
-    const count = `local reply = ${groups} return {#reply.groups, reply.scanned_to ~= nil}`;
+    const count = `local reply = ${groups} return {#reply.results[1], reply.scanned_to ~= nil}`;
     expect(await withSlow(`require('records.values.wire')`, 'parse_key', count)).toEqual([1, true]);
   });
 
@@ -120,12 +126,12 @@ describe('row versions', needs('Tarantool 3'), () => {
     );
     expect(await lua(`return ${groups}.examined`)).toBeGreaterThan(0);
     await countKinds();
-    const linearizable = `return require('records.read.single_reads').count({space = 'items'}, {consistency = 'linearizable'})`;
+    const linearizable = `return ${readInLua(`kind = 'count', space = 'items'`, `consistency = 'linearizable', timeout = 10`)}`;
     expect(await lua(linearizable)).toMatchObject({ code: 'TRY_AGAIN' });
     await lua('ended:put(true)');
     await waitFor('the versions are freed', () =>
       lua(`return not ${versions}.are_many(box.space.items.index[0])`),
     );
-    expect(await lua(linearizable)).toMatchObject({ count: rowCount });
+    expect(await lua(linearizable)).toMatchObject({ answers: [{ results: [rowCount] }] });
   });
 });

@@ -22,7 +22,7 @@ const lua = (chunk: string, ...args: unknown[]) => cluster().evaluate('a1', chun
 const commit = (chunk: string, ...args: unknown[]) =>
   lua(`box.begin() ${chunk} require('replicaset.leadership').commit()`, ...args);
 const operate = (queue: string, args: object) =>
-  cluster().call('a1', 'records.write', { queue, arguments: args }, { expires_at: 0 });
+  cluster().call('a1', 'records.write', { op: 'tasks', queue, arguments: args });
 const setClock = (offsetMs: number) => lua(`require('records.tasks.clock').set_offset(...)`, offsetMs);
 const countCommits = async () =>
   Number(await lua(`return require('records.catalog.ownership').requests():count()`));

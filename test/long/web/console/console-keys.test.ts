@@ -54,8 +54,8 @@ test('a row with a composite key is added from the page of the row that it refer
 });
 
 test('a read-only space is listed without counts and changes', async () => {
-  gateway.replicaSet.beforeCall = ({ argument }) => {
-    if (JSON.stringify(argument).includes('"kind":"count"') || 'changes' in Object(argument))
+  gateway.replicaSet.beforeCall = ({ request, reads }) => {
+    if (reads.some(({ kind }) => kind === 'count') || request.op === 'read_changes')
       throw new NotAvailableError({ message: 'Add the role' });
   };
   const { page } = await show('rules');

@@ -16,8 +16,8 @@ test('the keys of one wave share a call', async () => {
   const keys = openKeys(read);
   keys.add('expired');
   expect(await Promise.all([keys.has('new'), keys.has('retry')])).toEqual([false, true]);
-  expect(read.mock.calls.map(([, args]) => args)).toEqual([
-    [{ failed_keys: { add: ['expired'], find: ['new', 'retry'] } }],
+  expect(read.mock.calls.map(([request]) => request)).toEqual([
+    { op: 'failed_keys', add: ['expired'], find: ['new', 'retry'] },
   ]);
 });
 

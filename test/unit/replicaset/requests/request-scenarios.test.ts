@@ -46,7 +46,7 @@ function write({ forMs = 5_000 } = {}): Heard {
   const end = (what: Partial<Heard>): void => {
     Object.assign(heard, what, { after: Math.round(systemClock.now() - startedAt) });
   };
-  cluster.replicaSet.write('records.write', ['arguments'], { deadlineAt: startedAt + forMs }).then(
+  cluster.replicaSet.write({ op: 'write' }, { deadlineAt: startedAt + forMs }).then(
     (reply) => end({ reply }),
     (error: unknown) => end({ error }),
   );

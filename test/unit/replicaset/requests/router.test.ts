@@ -11,8 +11,10 @@ import {
 } from '../../../../src/replicaset/errors.js';
 import type { ReadTarget } from '../../../../src/replicaset/replica-set.js';
 import { NodeError, type NodeErrorCode } from '../../../../src/tarantool/errors.js';
+import { minProtocolVersion, upgradeNodesAdvice } from '../../../../src/tarantool/protocol-version.js';
 import type { Reply } from '../../../../src/tarantool/reply.js';
 import { FakeCluster } from '../fake-cluster.js';
+import type { FakeCall } from '../fake-node.js';
 import { followerOf, leaderOf, statusOf } from '../notation.js';
 
 let cluster: FakeCluster;
@@ -53,24 +55,27 @@ function follow(request: Promise<Reply>): Ending {
   return ending;
 }
 
-const write = ({ fn = 'records.write', forMs = 5_000 } = {}): Ending =>
-  follow(cluster.replicaSet.write(fn, ['arguments'], { deadlineAt: systemClock.now() + forMs }));
+const write = ({ name = 'write', forMs = 5_000 } = {}): Ending =>
+  follow(cluster.replicaSet.write({ op: 'write', name }, { deadlineAt: systemClock.now() + forMs }));
 
 const read = ({
   target = { kind: 'leader' },
   forMs = 5_000,
 }: { target?: ReadTarget; forMs?: number } = {}): Ending =>
-  follow(cluster.replicaSet.read('records.get', [], { target, deadlineAt: systemClock.now() + forMs }));
+  follow(cluster.replicaSet.read({ op: 'read' }, { target, deadlineAt: systemClock.now() + forMs }));
 
 const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
 /** Deadlines take effect after one more read of the sockets, which takes a millisecond with fake timers. */
 const lastLookMs = 1;
 
-/** Answers every request on a node; returns the functions called there, in order. */
+/** Returns the name that the test has given a request, or else its operation. */
+const nameOf = ({ args: [request] }: FakeCall): string => Object(request).name ?? Object(request).op;
+
+/** Answers every request on a node; returns the names of the requests, in order. */
 function answering(name: string, reply: Reply = done): string[] {
   const called: string[] = [];
   cluster.node(name).onCall = (call) => {
-    called.push(call.fn);
+    called.push(nameOf(call));
     call.answer(reply);
   };
   return called;
@@ -111,7 +116,7 @@ describe('of 300 simultaneous writes', () => {
     read();
     calls[0]?.answer(done);
     await pass(0);
-    expect(called).toEqual(['records.get', ...Array.from({ length: 44 }, () => 'records.write')]);
+    expect(called).toEqual(['read', ...Array.from({ length: 44 }, () => 'write')]);
   });
 
   it('those that were not sent in time are known not to be applied', async () => {
@@ -129,8 +134,10 @@ describe('of 300 simultaneous writes', () => {
 });
 
 const send = (name: string, value: unknown) =>
-  follow(cluster.replicaSet.write(name, [{ rows: [value] }], { deadlineAt: systemClock.now() + 1_000 }));
-const listCalls = (node: string) => cluster.node(node).calls.map(({ fn }) => fn);
+  follow(
+    cluster.replicaSet.write({ op: 'write', name, rows: [value] }, { deadlineAt: systemClock.now() + 1_000 }),
+  );
+const listCalls = (node: string) => cluster.node(node).calls.map(nameOf);
 
 describe('of 20 simultaneous writes of 2 MB', () => {
   const large = 'x'.repeat(2e6);
@@ -164,7 +171,7 @@ describe('of 20 simultaneous writes of 2 MB', () => {
 
   it('a large dry run waits too', async () => {
     const options = { target: { kind: 'leader' }, deadlineAt: systemClock.now() + 1_000 } as const;
-    follow(cluster.replicaSet.read('dry run', [large], { ...options, isDryRun: true }));
+    follow(cluster.replicaSet.read({ op: 'write', rows: [large] }, { ...options, isDryRun: true }));
     await pass(0);
     expect(listCalls('a')).toEqual(['large 0', 'large 1']);
   });
@@ -201,10 +208,10 @@ describe('a request for the leader', () => {
   it('is sent to the leader with its arguments and deadline', async () => {
     await cluster.start(...aLeads);
     const deadlineAt = systemClock.now() + 777;
-    const ending = follow(cluster.replicaSet.write('records.write', [{ id: 1 }], { deadlineAt }));
+    const ending = follow(cluster.replicaSet.write({ op: 'write', id: 1 }, { deadlineAt }));
     await pass(0);
     const [call] = cluster.node('a').calls;
-    expect(call).toMatchObject({ fn: 'records.write', args: [{ id: 1 }], deadlineAt });
+    expect(call).toMatchObject({ fn: 'records.write', args: [{ op: 'write', id: 1 }], deadlineAt });
     call?.answer(done);
     await pass(0);
     expect(ending.reply).toBe(done);
@@ -216,11 +223,24 @@ describe('a request for the leader', () => {
     const now = systemClock.now();
     const clocks = { monotonicMs: now + 60_000, wallMs: 0 };
     await cluster.start({ ...leaderOf('a', 5), clocks }, followerOf('a', 'b', { term: 5 }));
-    void follow(cluster.replicaSet.write('records.write', ['request'], { deadlineAt: now + 1_500 }));
+    void follow(cluster.replicaSet.write({ op: 'write' }, { deadlineAt: now + 1_500 }));
     await pass(0);
     const [call] = cluster.node('a').calls;
-    expect(call?.args).toEqual(['request', { expires_at: expect.closeTo((now + 61_500) / 1000, 1) }]);
+    expect(call?.args).toEqual([{ op: 'write', expires_at: expect.closeTo((now + 61_500) / 1000, 1) }]);
     call?.answer(done);
+  });
+
+  it('is not sent to a node of the previous protocol, and its error says what to do', async () => {
+    await cluster.start(
+      { ...leaderOf('a', 5), protocol: minProtocolVersion },
+      followerOf('a', 'b', { term: 5 }),
+    );
+    const called = answering('a');
+    const errors = [read(), write()];
+    await pass(0);
+    const outdated = { name: 'NodeOutdatedError', message: expect.stringContaining(upgradeNodesAdvice) };
+    expect(errors).toMatchObject([{ error: outdated }, { error: outdated }]);
+    expect(called).toEqual([]);
   });
 
   it('resolves with a rejection, which is final', async () => {
@@ -236,7 +256,7 @@ describe('a request for the leader', () => {
     await cluster.start(followerOf('a', 'b'), followerOf('a', 'c'));
     answering('a');
     const options = { target: { kind: 'leader' }, deadlineAt: systemClock.now() + 5_000 } as const;
-    const ending = follow(cluster.replicaSet.read('records.count', [{ after: [2n ** 60n] }], options));
+    const ending = follow(cluster.replicaSet.read({ op: 'read', after: [2n ** 60n] }, options));
     await pass(100);
     await cluster.say(...aLeads);
     expect(ending).toEqual({ reply: done, error: null });
@@ -255,7 +275,7 @@ describe('a request for the leader', () => {
   it('is sent in order of arrival when there is a leader', async () => {
     await cluster.start(followerOf('a', 'b'));
     const called = answering('a');
-    for (const fn of ['1', '2', '3']) write({ fn });
+    for (const name of ['1', '2', '3']) write({ name });
     await cluster.say(...aLeads);
     expect(called).toEqual(['1', '2', '3']);
   });
@@ -381,7 +401,7 @@ describe('a request for the leader', () => {
     const called = answering('a');
     const ending = read({ target: { kind: 'replica' } });
     await pass(10);
-    expect([ending.reply, called]).toEqual([done, ['records.get']]);
+    expect([ending.reply, called]).toEqual([done, ['read']]);
   });
 
   it('waits for a named node that is behind, but not for a write that the leader does not have', async () => {
@@ -689,7 +709,7 @@ describe('a request whose client has disconnected', () => {
     await cluster.start(followerOf('a', 'b'));
     const client = new AbortController();
     const deadlineAt = systemClock.now() + 5_000;
-    const gone = follow(cluster.replicaSet.write('gone', [], { deadlineAt, signal: client.signal }));
+    const gone = follow(cluster.replicaSet.write({ op: 'write' }, { deadlineAt, signal: client.signal }));
     await pass(0);
     client.abort();
     const next = write();
@@ -697,7 +717,7 @@ describe('a request whose client has disconnected', () => {
     await cluster.say(...aLeads);
     expect(gone.error).toBeInstanceOf(CancelledError);
     expect(next.reply).toBe(done);
-    expect(called).toEqual(['records.write']);
+    expect(called).toEqual(['write']);
     expect(cluster.replicaSet.counts.requests).toMatchObject({ accepted: 2, completed: 1, cancelled: 1 });
   });
 
@@ -705,7 +725,7 @@ describe('a request whose client has disconnected', () => {
     await cluster.start(...aLeads);
     const client = new AbortController();
     const deadlineAt = systemClock.now() + 5_000;
-    const gone = follow(cluster.replicaSet.write('gone', [], { deadlineAt, signal: client.signal }));
+    const gone = follow(cluster.replicaSet.write({ op: 'write' }, { deadlineAt, signal: client.signal }));
     await pass(0);
     client.abort();
     const called = answering('b');
@@ -758,7 +778,7 @@ describe('onAnsweredBy', () => {
     const onAnsweredBy = (node: string) => answeredBy.push(node);
     const target: ReadTarget = { kind: 'leader' };
     const deadlineAt = systemClock.now() + 5_000;
-    const ending = follow(cluster.replicaSet.read('records.get', [], { target, deadlineAt, onAnsweredBy }));
+    const ending = follow(cluster.replicaSet.read({ op: 'read' }, { target, deadlineAt, onAnsweredBy }));
     await pass(0);
     answering('b');
     cluster.kill('a');

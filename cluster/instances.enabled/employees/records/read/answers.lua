@@ -30,12 +30,17 @@ local answers = {}
 ---@class Answer
 ---@field results any[] One result for each id or parent that the read has reached, or one result for a single list.
 ---@field scanned_to any[]? The key from which the last result must be continued.
----@field is_unfinished boolean? True if the gateway needs the rest of the last result.
 ---@field moment string? The token for the calls that continue the read.
 ---@field key_fields string? For a count or groups that take several calls: the fields of that key, and of the key `after`.
 ---@field has_skipped boolean[]? For each page with an offset: true if the node has skipped the rows of the offset.
 ---@field bytes integer
 ---@field examined integer The steps of the meter.
+---@field spent integer? The rows that count against the `budget` of the request.
+---@field digests string[]? See read/digested_rows.lua.
+---@field exceeded 'rows'|'bytes'|nil The limit of a bounded read that has ended it.
+---@field max integer? The value of that limit.
+---@field is_slowed boolean? Set with `exceeded`: see `Meter`.
+---@field seconds number? The time that the read has taken. Set by the call.
 ---@field buckets string? The buckets that all results cover.
 ---@field columns integer[]?
 ---@field is_collated boolean? True if the index of a page of a sharded space sorts by a collation.
@@ -45,7 +50,11 @@ local answers = {}
 ---@class AnswerOptions
 ---@field max_bytes integer The answer ends with the row that reaches this size.
 ---@field explains boolean? True to describe the plan also of a cheap read.
----@field continues_full_pages boolean? True to set `scanned_to` also for a full page.
+
+---@class ListLimits
+---@field rows integer
+---@field seconds number
+---@field bytes integer
 
 -- An answer names its plan and a missing index if the read has examined this many rows for each list, beyond those of its page.
 local MIN_ADVISED_ROWS = 100
@@ -55,6 +64,7 @@ local MIN_ADVISED_STEPS = 1000
 local MIN_ADVISED_RELATED_ROWS = 250
 -- The keys of the tables that a meter raises.
 local METER_KEYS = {is_deferred = true, is_timed_out = true, exceeded = true, too_expensive = true}
+local SLOWED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'A large transaction slows down the counts of this space'}
 
 local function find_row(space, id, meter)
     local key
@@ -93,7 +103,7 @@ local function answer_rows(answer, query, meter, options)
 end
 
 -- Adds the executor's outcome for one list. Returns true if further lists can follow: only the last result can be incomplete.
-local function add_outcome(answer, query, outcome, options)
+local function add_outcome(answer, query, outcome)
     add_result(answer, outcome.result, outcome.bytes or 0)
     if outcome.has_skipped ~= nil then
         answer.has_skipped = answer.has_skipped or {}
@@ -109,9 +119,8 @@ local function add_outcome(answer, query, outcome, options)
     end
 
     local is_full_page = query.kind == 'page' and #outcome.result >= query.limit
-    if outcome.last_row and (options.continues_full_pages or not is_full_page) then
+    if outcome.last_row and not is_full_page then
         answer.scanned_to = wire.key(query.order, outcome.last_row)
-        answer.is_unfinished = not is_full_page or nil
         return false
     end
     return true
@@ -121,7 +130,7 @@ local function answer_list(answer, query, meter, options)
     query.max_bytes = options.max_bytes - answer.bytes
     meter.query = query
     meter.plan = nil
-    return add_outcome(answer, query, executor.run(query, meter), options)
+    return add_outcome(answer, query, executor.run(query, meter))
 end
 
 -- Answers the list of one parent with the plan that all parents share. If there is no such plan, or the executor gives it up, the
@@ -134,7 +143,7 @@ local function answer_parent(answer, run, given_id, options)
         query.max_bytes = options.max_bytes - answer.bytes
         local outcome = executor.run_for_parent(run, id)
         if outcome ~= nil then
-            return add_outcome(answer, query, outcome, options)
+            return add_outcome(answer, query, outcome)
         end
     end
     return answer_list(answer, queries.for_parent(query, given_id), run.meter, options)
@@ -197,8 +206,7 @@ end
 -- Keeps the moment of a read for the next call, if there will be one. `hold` asks for that in any case, for so many seconds.
 local function lend_moment(answer, query, meter)
     local hold = tonumber(query.request.hold)
-    local is_continued = answer.is_unfinished and meter.kind ~= 'bounded'
-    answer.is_unfinished = nil
+    local is_continued = answer.scanned_to ~= nil and meter.kind ~= 'bounded'
     if #answer.results == 0 then
         return
     elseif is_continued or hold ~= nil then
@@ -246,11 +254,21 @@ local function add_totals_diagnosis(answer, meter, related_scan)
     end
 end
 
+-- Returns the budget of a list: the rows that it may examine for lack of an index.
+---@return Budget
+local function create_budget(query, rows)
+    local causes = {filter = advice.for_filter(query.filter), order = advice.for_order(query, query.path)}
+    return {rows = rows, advice = causes, spent_by_space = {}, spent = 0}
+end
+
 local function build(query, meter, options)
     local answer = {results = {}, bytes = 0, examined = 0, buckets = query.coverage and query.coverage.covered.text}
     meter.list_if_cheaper = rules.list_if_cheaper
     if query.derived ~= nil then
         query.derived.meter = meter
+    end
+    if query.request.budget ~= nil then
+        meter.budget = create_budget(query, tonumber(query.request.budget) or 0)
     end
     local is_done, interruption = try_to_fill(answer, query, meter, options)
     meter:close()
@@ -267,6 +285,9 @@ local function build(query, meter, options)
     lend_moment(answer, query, meter)
 
     answer.examined = meter.steps
+    if meter.budget ~= nil then
+        answer.spent = math.ceil(meter.budget.spent)
+    end
     if query.selection == nil and (query.kind == 'rows' or query.kind == 'page') then
         answer.columns = query.space.columns
     end
@@ -292,6 +313,34 @@ function answers.build(query, meter, options)
     end
     meter.moment = query.moment or open_moment(query)
     return moments.run(meter.moment, build, query, meter, options)
+end
+
+--- Answers a whole list. If the list does not fit the limits, the answer has `exceeded` instead of a result.
+---@param query Query
+---@param limits ListLimits
+---@return Answer
+function answers.build_whole(query, limits)
+    local meter = meters.bounded({rows = limits.rows, seconds = limits.seconds, can_yield = true})
+    local answer = answers.build(query, meter, {max_bytes = limits.bytes})
+    if answer.scanned_to ~= nil then
+        answer.exceeded = query.kind == 'page' and 'bytes' or 'rows'
+        answer.scanned_to = nil
+    end
+    if answer.exceeded ~= nil then
+        answer.results = {}
+        answer.bytes = 0
+        answer.is_slowed = meter.is_slowed
+    end
+    return answer
+end
+
+--- Raises TRY_AGAIN if a count has exceeded its limits only because old MVCC versions of rows slow it down. Once they are freed, a retry
+--- succeeds.
+---@param answer Answer A result of build_whole().
+function answers.refuse_if_slowed(answer)
+    if answer.is_slowed then
+        error(SLOWED, 0)
+    end
 end
 
 --- Returns the meter for a short read of a query.

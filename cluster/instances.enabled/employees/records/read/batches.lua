@@ -1,14 +1,17 @@
--- Serves a batch: rows, pages, counts and groups of any spaces in one call of records.pages. Each read can be for many ids or
--- parents, so a gateway needs one call for each level of a GraphQL query. docs/protocol.md#batches has the format.
+-- The operation `read`, which serves a batch: rows, pages, counts and groups of any spaces. Each read can be for many ids or parents, so a
+-- gateway needs one call for each level of a GraphQL query. docs/protocol.md#batches has the format.
 --
--- Without `options.timeout`, all reads are short: they never yield, and a read that needs more than a few milliseconds is answered with
--- `is_deferred`. The gateway then repeats it with a timeout, which allows a long read: one that yields to other requests.
+-- Without `timeout`, all reads are short: a read that needs more than a few milliseconds is answered with `is_deferred`. The gateway then
+-- repeats it with a timeout, which allows a long read: one that yields to other requests.
 local answers = require('records.read.answers')
 local calls = require('records.read.calls')
 local clock = require('clock')
+local digested_rows = require('records.read.digested_rows')
 local fiber = require('fiber')
+local linearizable_reads = require('records.read.linearizable_reads')
 local long_read_queue = require('records.read.long_read_queue')
 local long_reads = require('records.storage.long_reads')
+local merging = require('records.read.merging')
 local meters = require('records.read.meters')
 local packing = require('records.read.packing')
 local queries = require('records.read.queries')
@@ -17,38 +20,38 @@ local validation = require('records.values.validation')
 
 local batches = {}
 
+---@class Batch: ReadCall
+---@field reads table[]
+---@field timeout number? Seconds.
+---@field digests boolean? True to add the digest of each row (read/digested_rows.lua).
+---@field explain boolean? True to add the plan to each answer.
+
 local MAX_READS = 200
 -- Seconds. No gateway waits longer.
 local MAX_TIMEOUT = 3600
 -- Seconds. If the current pass of the event loop has already taken longer, a batch yields before it reads: see batches.serve().
 local MAX_REPLY_DELAY = 0.3e-3
 
-local KEYS_BY_KIND = {
-    rows = validation.set({'kind', 'space', 'derived', 'access', 'buckets', 'select', 'ids'}),
-    count = validation.set({'kind', 'space', 'derived', 'access', 'buckets', 'filter', 'each', 'after', 'groups', 'moment', 'hold'}),
-    page = validation.set({
-        'kind', 'space', 'derived', 'access', 'buckets', 'select', 'filter', 'each',
-        'order', 'then', 'then_by', 'descending', 'after', 'before', 'limit', 'offset', 'logs', 'omits_positions', 'moment', 'hold',
-    }),
-}
+local BATCH_KEYS = validation.set({'op', 'hash', 'reads', 'consistency', 'bookmark', 'logs', 'timeout', 'digests', 'explain'})
 
-local function check_batch(requests, options)
-    if #requests > MAX_READS then
-        validation.refuse('a batch of %d reads: %d are the most', #requests, MAX_READS)
-    elseif options.consistency == 'linearizable' or options.digests then
-        validation.refuse('a batch that must be one snapshot')
-    elseif options.timeout ~= nil and type(options.timeout) ~= 'number' then
+---@param batch Batch
+local function check_batch(batch)
+    validation.check_keys(batch, BATCH_KEYS, 'a batch')
+    if type(batch.reads) ~= 'table' or #batch.reads > MAX_READS then
+        validation.refuse('reads that are no list of up to %d reads', MAX_READS)
+    elseif batch.timeout ~= nil and type(batch.timeout) ~= 'number' then
         validation.refuse('a timeout that is no number')
     end
-    for _, request in ipairs(requests) do
-        if KEYS_BY_KIND[request.kind] == nil then
-            validation.refuse('a read of the kind %s', tostring(request.kind))
+    local needs_single_lists = batch.digests or batch.consistency == 'linearizable'
+    for _, read in ipairs(batch.reads) do
+        if read.each ~= nil and (needs_single_lists or read.budget ~= nil) then
+            validation.refuse('each together with digests, a budget or a linearizable read')
         end
     end
 end
 
 local function answer_as_short_read(query, meter, answer_options)
-    query.is_packed = packing.can_pack(query, meter)
+    query.is_packed = query.digested == nil and packing.can_pack(query, meter)
     local answer = answers.build(query, meter, answer_options)
     if query.is_packed then
         answer.results, answer.bytes = packing.pack(query, answer.results)
@@ -72,28 +75,52 @@ local function answer_until(deadline_at, query, answer_options)
     return answers.build(query, meters.long({deadline_at = deadline_at, waits_first = is_continued_page}), answer_options)
 end
 
-local function answer_reads(requests, options, catalog)
-    local deadline_at = options.timeout ~= nil and clock.monotonic() + math.min(options.timeout, MAX_TIMEOUT)
-    local slice = slices.start(calls.get_seconds(options))
-    local answer_options = {max_bytes = calls.BYTES, explains = options.explain == true}
+---@param batch Batch
+---@param deadline_at number|false False for a short read.
+---@return Answer
+local function answer_query(query, batch, deadline_at, answer_options)
+    if query.request.kind == 'merge' then
+        return merging.answer(query)
+    elseif batch.consistency == 'linearizable' then
+        return linearizable_reads.answer(query, deadline_at and 'long' or 'short', answer_options)
+    elseif deadline_at then
+        return answer_until(deadline_at, query, answer_options)
+    end
+    return answer_as_short_read(query, answers.new_short_meter(query), answer_options)
+end
+
+---@param batch Batch
+---@return Answer
+local function answer_with_digests(query, batch, deadline_at, answer_options)
+    local cached_answer = query.kind == 'rows' and digested_rows.read(query, answer_options.max_bytes)
+    if cached_answer then
+        return cached_answer
+    end
+    query.digested = {}
+    local answer = answer_query(query, batch, deadline_at, answer_options)
+    digested_rows.add_digests(answer, query)
+    return answer
+end
+
+---@param batch Batch
+local function answer_reads(batch, catalog)
+    local deadline_at = batch.timeout ~= nil and clock.monotonic() + math.min(batch.timeout, MAX_TIMEOUT)
+    local slice = slices.start(calls.get_seconds(batch))
+    local answer_options = {max_bytes = calls.BYTES, explains = batch.explain == true}
+    local answer_one = batch.digests and answer_with_digests or answer_query
     local reply = {answers = {}, positions = {}}
 
-    for i, request in ipairs(requests) do
+    for i, read in ipairs(batch.reads) do
         if i > 1 and (answer_options.max_bytes <= 0 or slice:is_over()) then
             break
         end
         local started_at = clock.monotonic()
-        local query = queries.parse(request.kind, request, KEYS_BY_KIND[request.kind], catalog)
-        if query.kind == 'page' and not request.omits_positions then
+        local query = queries.parse(read.kind, read, catalog)
+        if query.kind == 'page' and not read.omits_positions then
             calls.add_positions(reply.positions, query)
         end
 
-        local answer
-        if deadline_at then
-            answer = answer_until(deadline_at, query, answer_options)
-        else
-            answer = answer_as_short_read(query, answers.new_short_meter(query), answer_options)
-        end
+        local answer = answer_one(query, batch, deadline_at, answer_options)
         answer.seconds = clock.monotonic() - started_at
         answer_options.max_bytes = answer_options.max_bytes - answer.bytes
         reply.answers[i] = answer
@@ -101,31 +128,33 @@ local function answer_reads(requests, options, catalog)
     return reply
 end
 
-local function answer_when_admitted(requests, options, catalog)
+local function answer_when_admitted(batch, catalog)
     long_reads.pause(long_read_queue.wait)
-    return answer_reads(requests, options, catalog)
+    return answer_reads(batch, catalog)
 end
 
-local function read_batch(requests, options, catalog)
-    validation.parse_or_raise(check_batch, requests, options)
-    if options.timeout ~= nil then
-        return long_read_queue.run(answer_when_admitted, requests, options, catalog)
+local function answer_as_long_reads(batch, catalog)
+    return long_read_queue.run(answer_when_admitted, batch, catalog)
+end
+
+---@param batch Batch
+function batches.serve(batch)
+    local _, refusal = validation.parse(check_batch, batch)
+    if refusal ~= nil then
+        return refusal
     end
-    return answer_reads(requests, options, catalog)
-end
-
---- True if the first argument of records.pages is a batch.
-function batches.is_batch(requests)
-    return type(requests) == 'table' and type(requests[1]) == 'table' and requests[1].kind ~= nil
-end
-
-function batches.serve(requests, options, hash)
     -- Tarantool sends replies only at the end of a pass of its event loop. fiber.clock() stands still during a pass, so the difference
     -- is the time for which earlier replies can have waited. A yield sends them, and the gateway works on them while this batch is read.
     if clock.monotonic() - fiber.clock() > MAX_REPLY_DELAY then
         fiber.yield()
     end
-    return calls.serve(read_batch, requests, options, hash)
+
+    if batch.timeout == nil then
+        return calls.serve(answer_reads, batch)
+    elseif batch.consistency == 'linearizable' then
+        return linearizable_reads.run_alone(calls.serve, answer_reads, batch)
+    end
+    return calls.serve(answer_as_long_reads, batch)
 end
 
 return batches

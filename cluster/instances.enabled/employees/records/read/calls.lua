@@ -1,7 +1,7 @@
--- What all calls that read rows have in common: their options (read/consistency.lua), the declaration of their gateway, and the
+-- What all calls that read rows have in common: their freshness (read/consistency.lua), the declaration of their gateway, and the
 -- positions of the change logs.
 --
--- A live query names spaces in `options.logs`. Its reply gets a stamp: the numbers of the last entries in the change logs of these
+-- A live query names spaces in `logs`. Its reply gets a stamp: the numbers of the last entries in the change logs of these
 -- spaces, before and after the read. The stamp tells the gateway which changes the result includes.
 local consistency = require('records.read.consistency')
 local fiber = require('fiber')
@@ -13,19 +13,25 @@ local validation = require('records.values.validation')
 local calls = {
     -- The limit on the size of the rows in a reply. A large reply delays all others on its connection.
     BYTES = 2 ^ 20,
+    -- The limit for a list that cannot be continued. Gateways accept replies of 8 MiB, and the last row can exceed this size.
+    MAX_LIST_BYTES = 6 * 2 ^ 20,
 }
+
+---@class ReadCall: Freshness
+---@field hash string? Identifies the declaration of the gateway.
+---@field logs string[]?
 
 -- The CPU time of a call: see calls.get_seconds().
 local SECONDS = 3e-3
 -- The call of a live query gets more time, because all of its pages should come from one snapshot.
 local STAMPED_SECONDS = 5e-3
-local NO_OPTIONS = {}
 -- Stands in a stamp for a space whose changes are not recorded, or not yet.
 local INCOMPLETE_LOG = -1
 
 --- Returns the CPU time after which a call begins no further read. The gateway sends the remaining reads again.
-function calls.get_seconds(options)
-    return options.logs and STAMPED_SECONDS or SECONDS
+---@param call ReadCall
+function calls.get_seconds(call)
+    return call.logs and STAMPED_SECONDS or SECONDS
 end
 
 local function find_position(catalog, name)
@@ -59,32 +65,30 @@ local function count_switches()
     return current.csw and current:csw() or 0 / 0
 end
 
-local function read_and_stamp(read, request, options, hash)
-    local catalog = validation.parse_or_raise(spaces.catalog, hash)
-    local first = options.logs and list_log_ends(catalog, options.logs)
+local function read_and_stamp(read, call)
+    local catalog = validation.parse_or_raise(spaces.catalog, call.hash)
+    local first = call.logs and list_log_ends(catalog, call.logs)
     local switches = first and count_switches()
-    local reply = read(request, options, catalog)
+    local reply = read(call, catalog)
     reply.status = reply.status or 'ok'
     if first then
         local has_yielded = count_switches() ~= switches
-        reply.stamp = {first = first, last = has_yielded and list_log_ends(catalog, options.logs) or first}
+        reply.stamp = {first = first, last = has_yielded and list_log_ends(catalog, call.logs) or first}
     end
     return reply
 end
 
---- Returns the reply of `read` once this node meets the options, or else a refusal.
----@param read fun(request: table, options: table, catalog: table): table Can also raise its reply.
----@param hash string? Identifies the declaration of the gateway.
-function calls.serve(read, request, options, hash)
-    local _, refusal = validation.parse(consistency.check, options)
+--- Returns the reply of `read` once this node is fresh enough, or else a refusal.
+---@param read fun(call: table, catalog: table): table Can also raise its reply.
+---@param call ReadCall
+function calls.serve(read, call)
+    local _, refusal = validation.parse(consistency.check, call)
     if refusal ~= nil then
         return refusal
-    elseif options == nil then
-        options = NO_OPTIONS
     end
     return consistency.read(function()
-        return long_reads.catch_reply(read_and_stamp, read, request, options, hash)
-    end, options)
+        return long_reads.catch_reply(read_and_stamp, read, call)
+    end, call)
 end
 
 return calls

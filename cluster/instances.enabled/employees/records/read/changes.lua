@@ -1,12 +1,4 @@
--- Reads the change log of a space, on the leader: {space, changes = {from, wait}}. The reply has `start`, the first position
--- from the number `from` on, or else the newest; and the `entries` after it. The gateway compares `start` with its cursor.
--- If `from` is the newest number, the call first waits for a commit, for up to `wait` seconds.
--- Without `from`, the reply also has the `cursor_key` of changes/cursor_key.lua.
--- A gateway that follows links adds `buckets = true`; without `from`, it gets the readable buckets.
--- With `changes = {tests}`, a list of {field, conditions, text}, the reply has only `matches`: true for each text that does.
--- With `changes = {history}`, a query of changes/history.lua, `start` is the oldest position, and `before` continues the search.
--- `partial` has the numbers of the entries whose transaction has lost a part in another space: changes/chains.lua.
--- With `changes = {reach = true}` and no space, the reply has only `reach`: a list of {space, seconds since its oldest position}.
+-- The operations on the change log of a space, which the leader serves. The comment of each function has its request and its reply.
 local buckets = require('records.catalog.buckets')
 local chains = require('records.changes.chains')
 local conditions = require('records.read.conditions')
@@ -33,14 +25,20 @@ local LIMITS = {entries = 500, bytes = 2 ^ 20}
 -- Seconds.
 local MAX_WAIT = 5
 
-local REQUEST = validation.set({'space', 'changes', 'buckets', 'access'})
-local CHANGES = validation.set({'from', 'wait', 'tests', 'history'})
+local SPACE_KEYS = {'op', 'hash', 'space', 'buckets', 'access'}
+local KEYS_BY_OPERATION = {
+    read_changes = validation.set({'from', 'wait', unpack(SPACE_KEYS)}),
+    search_changes = validation.set({'history', unpack(SPACE_KEYS)}),
+    test_texts = validation.set({'tests', unpack(SPACE_KEYS)}),
+}
+local ON_LEADER = {consistency = 'leader'}
 
-local function parse(request, hash)
-    validation.check_keys(request, REQUEST, 'a read')
-    validation.check_keys(request.changes, CHANGES, 'a read of changes')
-    validation.check_keys(request.changes.history, history.QUERY, 'a read of history')
-    local catalog = spaces.catalog(hash)
+local changes = {}
+
+local function parse(request)
+    validation.check_keys(request, KEYS_BY_OPERATION[request.op], 'a read of changes')
+    validation.check_keys(request.history, history.QUERY, 'a read of history')
+    local catalog = spaces.catalog(request.hash)
     local declared = catalog.declared[catalog.stored_names[request.space]]
     filter.require_access(declared or {}, request.access)
     if declared ~= nil and box.space[declared.name] == nil then
@@ -74,8 +72,8 @@ local function list_partial(entries)
 end
 
 -- Returns the reply, whose entries are as they are stored, and their space.
-local function read_entries(request, hash)
-    local space, refusal = validation.parse(parse, request, hash)
+local function read_entries(request)
+    local space, refusal = validation.parse(parse, request)
     if space == nil then
         return refusal
     elseif not recorder.is_recorded(space.name) or readiness.problem() then
@@ -84,8 +82,8 @@ local function read_entries(request, hash)
     elseif recorder.position(space.name) == nil then
         return {status = 'not_applied', code = 'TRY_AGAIN', message = 'This leader has not prepared the change log yet'}
     end
-    local query = request.changes.history
-    local from = query ~= nil and 0 or request.changes.from
+    local query = request.history
+    local from = query ~= nil and 0 or request.from
     local start = from ~= nil and log.find(space.name, from) or log.last(space.name)
     local entries, bytes, before
     if query ~= nil then
@@ -102,10 +100,9 @@ local function read_entries(request, hash)
     }, space
 end
 
--- The ICU of a gateway can differ from that of the nodes, so only they know what a list would have.
-local function match_texts(request, hash)
-    local space, matches = parse(request, hash), {}
-    for i, test in ipairs(request.changes.tests) do
+local function match_texts(request)
+    local space, matches = parse(request), {}
+    for i, test in ipairs(request.tests) do
         local field = (space.by_name or {})[test[1]] or validation.refuse('%s in a filter', test[1])
         matches[i] = conditions.matches(conditions.compile(space, field, test[2]), test[3])
         fiber.yield()
@@ -125,24 +122,13 @@ local function measure_reach(hash)
     return {status = 'ok', reach = reach}
 end
 
-local function read(request, _, hash)
-    if request.changes.reach == true then
-        local reply, refusal = validation.parse(measure_reach, hash)
-        return reply or refusal
-    elseif request.changes.tests ~= nil then
-        local reply, refusal = validation.parse(match_texts, request, hash)
-        return reply or refusal
-    end
-    local space, changes = validation.parse(parse, request, hash), request.changes
-    local newest = space and recorder.position(space.name)
-    if newest ~= nil and newest[1] == changes.from and changes.wait ~= nil and leadership.may_write() then
-        recorder.wait(space.name, math.min(changes.wait, MAX_WAIT))
-    end
+local function read_on_leader(request)
+    local space
     local reply = consistency.read(function()
-        local stored_reply, read_space = read_entries(request, hash)
+        local stored_reply, read_space = read_entries(request)
         space = read_space
         return stored_reply
-    end, {consistency = 'leader'})
+    end, ON_LEADER)
     if reply.entries ~= nil then
         -- An entry can have two rows with 1 MiB of JSON each.
         yield_points.run_with_yields(to_wire, space, reply.entries)
@@ -150,4 +136,39 @@ local function read(request, _, hash)
     return reply
 end
 
-return read
+--- Replies with `start`, the first position from the number `from` on, or else the newest; and with the `entries` after it. The gateway
+--- compares `start` with its cursor. If `from` is the newest number, the call first waits for a commit, for up to `wait` seconds.
+--- Without `from`, the reply also has the `cursor_key` of changes/cursor_key.lua, and with `buckets = true` the readable buckets.
+---@param request {space: string, from: integer?, wait: number?, buckets: string|true|nil}
+function changes.read(request)
+    local space = validation.parse(parse, request)
+    local newest = space and recorder.position(space.name)
+    if newest ~= nil and newest[1] == request.from and request.wait ~= nil and leadership.may_write() then
+        recorder.wait(space.name, math.min(request.wait, MAX_WAIT))
+    end
+    return read_on_leader(request)
+end
+
+--- Replies with the `entries` that match a query of changes/history.lua. `start` is the oldest position, and `before` continues the search.
+--- `partial` has the numbers of the entries whose transaction has lost a part in another space: changes/chains.lua.
+---@param request {space: string, history: table}
+function changes.search(request)
+    return read_on_leader(request)
+end
+
+--- Replies with `matches`: true for each {field, conditions, text} whose text matches. The ICU of a gateway can differ from that of the
+--- nodes, so only they know what a list would have.
+---@param request {space: string, tests: any[][]}
+function changes.test_texts(request)
+    local reply, refusal = validation.parse(match_texts, request)
+    return reply or refusal
+end
+
+--- Replies with `reach`: a list of {space, seconds since its oldest position}.
+---@param request {hash: string?}
+function changes.measure_reach(request)
+    local reply, refusal = validation.parse(measure_reach, request.hash)
+    return reply or refusal
+end
+
+return changes

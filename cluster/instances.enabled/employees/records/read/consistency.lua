@@ -1,15 +1,11 @@
--- How fresh a read must be. The second argument of each read function is a map of options:
+-- How fresh a read must be. Two keys of a request say that:
 --
 --   consistency  'leader'        this node leads, and a majority has the rows that it returns
 --                'linearizable'  the same, and a majority confirms the leader after the call has arrived
 --                'any'           the rows of this node, however stale; the default
 --   bookmark     {request_id, applied_at} of a write that the reply must include; the node waits briefly for it
---   digests      true: each list of rows comes with its values/digests.lua
---   logs         names of spaces; the reply has a `stamp`, {first, last}: where their change logs ended before and after the read
---   timeout      seconds: makes the reads of a batch long ones (read/meters.lua)
---   explain      true: each answer of a batch has its plan
 --
--- A node that cannot meet the options, or does not know one, replies `not_applied`: the gateway then tries another
+-- A node that cannot meet these demands, or does not know one, replies `not_applied`: the gateway then tries another
 -- node. The leader rejects a bookmark that it does not know.
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
@@ -21,6 +17,10 @@ local readiness = require('replicaset.readiness')
 local validation = require('records.values.validation')
 
 local consistency = {}
+
+---@class Freshness
+---@field consistency 'leader'|'linearizable'|'any'|nil
+---@field bookmark {request_id: string, applied_at: number}?
 
 -- Seconds. Replication takes milliseconds; if a follower lags for this long, another node should serve the read.
 local BOOKMARK_TIMEOUT = 0.25
@@ -35,17 +35,15 @@ local LEVELS = {
     any = leadership.read_here,
 }
 
--- Older gateways send `deadline`, which is ignored.
-local OPTIONS = validation.set({'consistency', 'bookmark', 'deadline', 'digests', 'logs', 'timeout', 'explain'})
 local BOOKMARK = validation.set({'request_id', 'applied_at'})
 
--- Refuses unknown options.
-function consistency.check(options)
-    validation.check_keys(options, OPTIONS, 'the options of a read')
-    validation.check_keys(options and options.bookmark, BOOKMARK, 'a bookmark')
-    if options ~= nil and options.consistency ~= nil and LEVELS[options.consistency] == nil then
-        validation.refuse('the consistency %s', options.consistency)
-    elseif options ~= nil and options.consistency == 'linearizable' and readiness.problem() then
+--- Refuses an unknown consistency, and one that this cluster lacks.
+---@param freshness Freshness
+function consistency.check(freshness)
+    validation.check_keys(freshness.bookmark, BOOKMARK, 'a bookmark')
+    if freshness.consistency ~= nil and LEVELS[freshness.consistency] == nil then
+        validation.refuse('the consistency %s', freshness.consistency)
+    elseif freshness.consistency == 'linearizable' and readiness.problem() then
         validation.lack(readiness.problem())
     end
 end
@@ -67,7 +65,7 @@ local function wait_for_bookmark(bookmark)
     if is_applied() then
         return nil
     end
-    -- A leader has every acknowledged write. If `requests` is empty, any bookmark is accepted: older versions removed all outcomes.
+    -- A leader has every acknowledged write. If `requests` is empty, any bookmark is accepted: stored data can have lost all outcomes.
     -- With sharding, too: the outcome can have left with its bucket.
     local is_known = leadership.read_as_leader(function()
         return is_applied() or buckets.is_on() or ownership.requests() == nil or ownership.requests():len() == 0
@@ -87,14 +85,14 @@ local function wait_for_bookmark(bookmark)
     return nil
 end
 
--- Returns the result of `read`, which yields only as read/meters.lua describes; or an error reply if this node cannot meet the options.
-function consistency.read(read, options)
-    options = options or {}
-    local refusal = options.bookmark ~= nil and wait_for_bookmark(options.bookmark)
+-- Returns the result of `read`, which yields only as read/meters.lua describes; or an error reply if this node is not fresh enough.
+---@param freshness Freshness
+function consistency.read(read, freshness)
+    local refusal = freshness.bookmark ~= nil and wait_for_bookmark(freshness.bookmark)
     if refusal then
         return refusal
     end
-    local reply, code, message = LEVELS[options.consistency or 'any'](read, CONFIRMATION_TIMEOUT)
+    local reply, code, message = LEVELS[freshness.consistency or 'any'](read, CONFIRMATION_TIMEOUT)
     return reply or {status = 'not_applied', code = code, message = message}
 end
 

@@ -56,33 +56,35 @@ function digested_rows.has_digest(space, id, digest)
     return digested ~= nil and digested.digest == digest
 end
 
---- Returns nil for a query that needs read/answers.lua: with buckets, with a rule, in vinyl, with many or large rows, or with
---- rows that have changed since its moment.
+--- Returns nil for a query that needs read/answers.lua: with buckets, a rule or a selection, in vinyl, with many or large rows,
+--- or with rows that have changed since its moment.
 ---@param query Query
 ---@param max_bytes integer
----@return {rows: table[], digests: string[], columns: integer[]?, bytes: integer?}?
+---@return Answer?
 function digested_rows.read(query, max_bytes)
     local space = query.space
     local ids = query.request.ids
-    if query.coverage ~= nil or space.is_vinyl or #ids > MAX_IDS or not residuals.matches_all(query.filter) then
+    if query.coverage ~= nil or space.is_vinyl or #ids > MAX_IDS or query.selection ~= nil or not residuals.matches_all(query.filter) then
         return nil
     elseif query.moment ~= nil and query.moment:find_changed(space.indexes[1].handle.space_id) then
         return nil
     end
 
-    local reply = {rows = {}, digests = {}, columns = space.columns, bytes = 0}
+    local answer = {results = {}, digests = {}, columns = space.columns, bytes = 0, examined = #ids}
     for i = 1, #ids do
         local digested = find(space, ids[i])
-        if digested ~= nil then
-            table.insert(reply.rows, digested.row)
-            table.insert(reply.digests, digested.digest)
-            reply.bytes = reply.bytes + digested.bytes
+        if digested == nil then
+            answer.results[i] = box.NULL
+        else
+            answer.results[i] = digested.row
+            table.insert(answer.digests, digested.digest)
+            answer.bytes = answer.bytes + digested.bytes
         end
-        if reply.bytes > max_bytes then
+        if answer.bytes > max_bytes then
             return nil
         end
     end
-    return reply
+    return answer
 end
 
 --- True if convert() takes a further row of a query.
@@ -91,7 +93,7 @@ function digested_rows.has_room(query)
     return query.digested ~= nil and #query.digested < MAX_PAGE_ROWS
 end
 
---- Returns a row of a page as the gateway gets it, and keeps its digest for list_digests().
+--- Returns a row of a page as the gateway gets it, and keeps its digest for add_digests().
 ---@param query Query
 ---@param tuple any Must not be borrowed.
 function digested_rows.convert(query, tuple)
@@ -100,18 +102,38 @@ function digested_rows.convert(query, tuple)
     return digested.row
 end
 
---- Returns the digest of each row of the page of a query.
+--- Returns the rows of an answer: those of its page, or the rows by id that exist.
+---@param answer Answer
 ---@param query Query
----@param rows table[]
----@return string[]
-function digested_rows.list_digests(query, rows)
-    local list = table.new(#rows, 0)
+---@return table[]
+function digested_rows.list_rows(answer, query)
+    if query.kind == 'page' then
+        return answer.results[1] or {}
+    end
+    local rows = {}
+    for _, row in ipairs(answer.results) do
+        if row ~= nil then
+            table.insert(rows, row)
+        end
+    end
+    return rows
+end
+
+--- Adds `digests` to an answer that has rows: one digest for each row of list_rows().
+---@param answer Answer
+---@param query Query
+function digested_rows.add_digests(answer, query)
+    local has_rows = query.kind == 'rows' or (query.kind == 'page' and query.request.merge == nil)
+    if not has_rows then
+        return
+    end
+    local rows = digested_rows.list_rows(answer, query)
+    answer.digests = table.new(#rows, 0)
     for i, row in ipairs(rows) do
         local digested = query.digested[i]
         local is_known = digested ~= nil and rawequal(digested.row, row)
-        list[i] = is_known and digested.digest or digests.of_row(row)
+        answer.digests[i] = is_known and digested.digest or digests.of_row(row)
     end
-    return list
 end
 
 return digested_rows

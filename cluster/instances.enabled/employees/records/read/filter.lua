@@ -213,7 +213,7 @@ function new(space, given, is_rule)
     return compiled
 end
 
--- An older gateway knows no rules, and would show all rows.
+-- A gateway whose declaration lacks the rules would show all rows.
 function filter.require_access(space, access)
     if space.has_rules and access == nil then
         local text = '%s has rules by row, which this gateway lacks: give it this config.yaml, and send it SIGHUP'

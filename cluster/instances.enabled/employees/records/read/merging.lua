@@ -53,12 +53,12 @@ local function find_first_run(query, runs)
     return first_run
 end
 
---- Merges lists of keys that are each in the order of a page. Returns the positions of the first `query.limit` keys, counted from 0
---- through all lists.
+--- Answers a read of the kind `merge`, whose key `merge` has lists of keys that are each in the order of a page. The result has the
+--- positions of the first `query.limit` keys, counted from 0 through all lists.
 ---@param query Query
----@return integer[]
-function merging.merge(query, key_lists)
-    local runs = validation.parse_or_raise(parse_runs, query, key_lists)
+---@return Answer
+function merging.answer(query)
+    local runs = validation.parse_or_raise(parse_runs, query, query.request.merge)
     local merged = {}
     while #merged < query.limit do
         local run = find_first_run(query, runs)
@@ -68,7 +68,7 @@ function merging.merge(query, key_lists)
         table.insert(merged, run.offset + run.taken)
         run.taken = run.taken + 1
     end
-    return merged
+    return {results = {merged}, bytes = 0, examined = 0, buckets = query.coverage and query.coverage.covered.text}
 end
 
 return merging

@@ -302,7 +302,7 @@ function Meter:allow_last_scan()
     self:allow_slices((1 + SCAN_SLICES_PER_PLANNING_SLICE) * self.yield_count)
 end
 
----@class Budget The rows that a read may examine for lack of an index. Only the released form of a request has one.
+---@class Budget The rows that a read may examine for lack of an index. A request asks for one with its key `budget`.
 ---@field rows number For each space of the filter, so that a relation between two small spaces needs no index.
 ---@field advice {filter: table?, order: table?} What the refusal says (read/advice.lua). A cause without advice is free.
 ---@field spent_by_space table<table, number>

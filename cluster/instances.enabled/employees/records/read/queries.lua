@@ -49,6 +49,18 @@ local queries = {}
 
 local MAX_IDS = 500
 local NONE = {}
+local PAGE_KEYS = {
+    'kind', 'space', 'derived', 'access', 'buckets', 'select', 'filter', 'each', 'budget',
+    'order', 'then', 'then_by', 'descending', 'after', 'before', 'limit', 'offset', 'logs', 'omits_positions', 'moment', 'hold',
+}
+local KEYS_BY_KIND = {
+    rows = validation.set({'kind', 'space', 'derived', 'access', 'buckets', 'select', 'ids'}),
+    count = validation.set({
+        'kind', 'space', 'derived', 'access', 'buckets', 'filter', 'each', 'budget', 'after', 'groups', 'moment', 'hold',
+    }),
+    page = validation.set(PAGE_KEYS),
+    merge = validation.set({'merge', unpack(PAGE_KEYS)}),
+}
 local THEN_BY_KEYS = validation.set({'field', 'descending'})
 local EACH_KEYS = validation.set({'field', 'values'})
 
@@ -101,7 +113,7 @@ local function find_index_by_field(space, field)
     return nil
 end
 
--- Returns the index in whose order a count or groups are read, or nil for the order by id. Another node, also of an older version,
+-- Returns the index in whose order a count or groups are read, or nil for the order by id. Another node, also of another version,
 -- can continue the count from a key of that order. So this choice must not change, nor depend on the rows.
 local function choose_counting_index(query)
     local aggregation = query.groups
@@ -236,7 +248,10 @@ function queries.list_spaces(query)
     return names
 end
 
-local function parse_at_moment(kind, request, known_keys, catalog)
+local function parse_at_moment(read_kind, request, catalog)
+    local known_keys = KEYS_BY_KIND[read_kind] or validation.refuse('a read of the kind %s', tostring(read_kind))
+    -- A merge needs the order of the page whose keys it sorts.
+    local kind = read_kind == 'merge' and 'page' or read_kind
     validation.check_keys(request, known_keys, 'a read')
     if request.moment == nil then
         return parse(kind, request, catalog)
@@ -248,11 +263,10 @@ local function parse_at_moment(kind, request, known_keys, catalog)
 end
 
 --- Can yield if the request has a `moment`.
----@param kind 'rows'|'page'|'count'
----@param known_keys table<string, true> The keys that the request may have.
+---@param kind 'rows'|'page'|'count'|'merge'
 ---@return Query
-function queries.parse(kind, request, known_keys, catalog)
-    return validation.parse_or_raise(parse_at_moment, kind, request, known_keys, catalog)
+function queries.parse(kind, request, catalog)
+    return validation.parse_or_raise(parse_at_moment, kind, request, catalog)
 end
 
 local function narrow_to_parent(query, id)

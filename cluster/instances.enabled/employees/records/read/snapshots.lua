@@ -7,14 +7,17 @@ local long_reads = require('records.storage.long_reads')
 local moments = require('records.moments.moments')
 local msgpack = require('msgpack')
 local queries = require('records.read.queries')
-local single_reads = require('records.read.single_reads')
+local serializable_reads = require('records.read.serializable_reads')
+local validation = require('records.values.validation')
 local yield_points = require('records.values.yield_points')
 
 local snapshots = {}
 
 -- As for a linearizable read: a snapshot first gets SHORT, and then waits in a queue to get LONG.
-local SHORT = {rows = 500, bytes = 6 * 2 ^ 20}
+local SHORT = {rows = 500, bytes = calls.MAX_LIST_BYTES}
 local LONG = {rows = 10000, bytes = SHORT.bytes}
+
+local REQUEST_KEYS = validation.set({'op', 'hash', 'reads', 'bucket', 'consistency'})
 
 local function is_on_other_shard(read)
     return read.bucket ~= nil and not buckets.readable().has[read.bucket]
@@ -30,11 +33,11 @@ local function answer_all(parsed, limits)
     local answers = {}
     local bytes = 0
     for i, query in ipairs(parsed) do
-        local answer = rows_left > 0 and single_reads.answer_serializable(query, rows_left)
+        local answer = rows_left > 0 and serializable_reads.answer(query, rows_left)
         if not answer then
             return refuse(query, 'scan')
         end
-        -- `answer.bytes` omits small rows.
+        -- `answer.bytes` omits the digests.
         bytes = bytes + #msgpack.encode(answer)
         if bytes > limits.bytes then
             return {status = 'rejected', code = 'REPLY_TOO_LARGE', max = limits.bytes}
@@ -53,7 +56,7 @@ local function answer_within(reads, catalog, limits)
         if is_on_other_shard(read) then
             return refuse(read, 'shard')
         end
-        local query, obstacle = single_reads.parse_serializable(read, {catalog = catalog, engine = 'memtx'})
+        local query, obstacle = serializable_reads.parse(read, {catalog = catalog, engine = 'memtx'})
         if query == nil then
             return refuse(read, obstacle)
         end
@@ -70,25 +73,24 @@ local function answer_within(reads, catalog, limits)
     return moments.run(moment, long_reads.run_with_pauses, answer_all, parsed, limits)
 end
 
-local function read_snapshot(request, _, catalog)
+local function read_snapshot(request, catalog)
+    validation.parse_or_raise(validation.check_keys, request, REQUEST_KEYS, 'a snapshot')
     if is_on_other_shard(request) then
         return buckets.wrong_bucket()
     end
-    local reply = answer_within(request.snapshot, catalog, SHORT)
+    local reply = answer_within(request.reads, catalog, SHORT)
     if reply.reason ~= 'scan' then
         return reply
     end
     return long_read_queue.run(function()
         long_reads.pause(long_read_queue.wait)
-        return answer_within(request.snapshot, catalog, LONG)
+        return answer_within(request.reads, catalog, LONG)
     end)
 end
 
----@param request {snapshot: table[], bucket: integer?} With sharding, the gateway has chosen this shard by `bucket`.
----@param options table
----@param hash string?
-function snapshots.serve(request, options, hash)
-    return calls.serve(read_snapshot, request, options, hash)
+---@param request {reads: table[], bucket: integer?} With sharding, the gateway has chosen this shard by `bucket`.
+function snapshots.serve(request)
+    return calls.serve(read_snapshot, request)
 end
 
 return snapshots

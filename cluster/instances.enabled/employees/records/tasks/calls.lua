@@ -1,5 +1,4 @@
--- Serves the requests of gateways about the queue of tasks: {queue = name of an operation, arguments, bucket}. They arrive through
--- records.write, because an existing config.yaml would not grant a function of their own. Each operation is idempotent.
+-- The operation `tasks`: {queue = name of an action on the queue of tasks, arguments, bucket}. Each action is idempotent.
 local admin = require('records.tasks.admin')
 local buckets = require('records.catalog.buckets')
 local declared_kinds = require('records.tasks.declared_kinds')
@@ -22,7 +21,7 @@ local write_gate = require('records.storage.write_gate')
 
 local calls = {}
 
-local REQUEST = validation.set({'queue', 'arguments', 'bucket'})
+local REQUEST = validation.set({'op', 'queue', 'arguments', 'bucket'})
 -- A waiting gateway does not notice a bucket that arrives, or a clock that is set, until it asks again.
 local MAX_WAIT_SECONDS = 1
 local NOT_LEADER = {status = 'not_applied', code = 'READ_ONLY', message = 'This node may not write now'}
@@ -136,10 +135,6 @@ local function reply_to_error(err)
     end
     local code = type(err) == 'cdata' and transient_errors[err.code]
     return {status = 'not_applied', code = code or 'NODE_FAILURE', message = tostring(err)}
-end
-
-function calls.is_queue_request(request)
-    return type(request) == 'table' and request.queue ~= nil
 end
 
 function calls.serve(request)

@@ -32,13 +32,13 @@ local in_write = {}
 ---@field enqueued EnqueuedTask[]
 ---@field completed CompletedTask?
 
----@class GivenStart Asks for the start of a task with `each`. It is in the `extras` of a write.
+---@class GivenStart Asks for the start of a task with `each`. A write has a list of them as `task_starts`.
 ---@field index integer The task in `enqueued`, from 0.
 ---@field hash string? That of the gateway's declaration.
 ---@field space string The space that the task traverses.
 ---@field positions table<string, LogPosition>? With sharding: where the logs of the shards have ended just before the write.
 
----@class BatchRow The share of one row of a task with `each` in a write. The `extras` have a list of them as `batch_rows`.
+---@class BatchRow The share of one row of a task with `each` in a write. The write has a list of them as `batch_rows`.
 ---@field steps integer
 ---@field tasks integer
 

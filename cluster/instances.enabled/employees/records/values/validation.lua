@@ -11,7 +11,8 @@ function validation.set(names)
     return set
 end
 
-local function unsupported(message)
+-- The reply to a request that this version does not know.
+function validation.unsupported(message)
     return {status = 'not_applied', code = 'UNSUPPORTED', message = message}
 end
 
@@ -22,7 +23,7 @@ end
 
 -- Aborts parse() below with a complete message, for a valid request that cannot be served.
 function validation.explain(message)
-    error(unsupported(message), 0)
+    error(validation.unsupported(message), 0)
 end
 
 -- The reply to a request that needs something which only the owner of the cluster can add. The message says how.
@@ -53,7 +54,7 @@ function validation.parse(parse, ...)
     if done then
         return parsed
     end
-    return nil, type(parsed) == 'table' and parsed or unsupported(('This version does not take %s'):format(parsed))
+    return nil, type(parsed) == 'table' and parsed or validation.unsupported(('This version does not take %s'):format(parsed))
 end
 
 -- Like parse(), but it raises the reply.

@@ -1,6 +1,6 @@
 -- A dry run shows custom code its own writes. In one call, the leader applies the steps of a write, answers its `reads`, and rolls back.
 -- It stores no outcome, and the change log does not see it. A dry run can also draw ids (write/drawn_ids.lua).
--- With `extras.open_run`, the rollback is put off, so that the next call can build on these steps (write/open_runs.lua).
+-- With `open_run`, the rollback is put off, so that the next call can build on these steps (write/open_runs.lua).
 local calls = require('records.read.calls')
 local drawn_ids = require('records.write.drawn_ids')
 local fibers = require('replicaset.fibers')
@@ -83,7 +83,7 @@ end
 ---@param scope ReadScope
 function dry_runs.apply(write, scope)
     local request, transaction = write.request, write.step.transaction
-    local has_steps = #transaction.targets > 0 or write.extras.open_run ~= nil
+    local has_steps = #transaction.targets > 0 or write.request.open_run ~= nil
     if not triggers.is_observed_at_once() and has_steps and has_search(request.reads) then
         return validation.not_available('While a space has a trigger of another program, code cannot search after it has written')
     end
@@ -164,7 +164,7 @@ end
 --- Like pcall(write.apply), in a transaction that never commits.
 ---@param write Write
 function dry_runs.roll_back_after(write)
-    local place = write.extras.open_run
+    local place = write.request.open_run
     local is_done, reply
     if place ~= nil and not write.is_vinyl and open_runs.are_supported() then
         is_done, reply = apply_in_open_run(write, place)

@@ -9,8 +9,7 @@ local failed_keys = {}
 ---@field add string[] The keys of requests that have given up.
 ---@field find string[] The keys of requests that could overtake.
 
-local REQUEST = validation.set({'failed_keys'})
-local CALL = validation.set({'add', 'find'})
+local CALL_KEYS = validation.set({'op', 'add', 'find'})
 local MAX_KEYS_PER_LIST = 1000
 -- Of each of two generations, which then take some megabytes. A gateway serves fewer requests within their deadline.
 local MAX_KEYS = 50000
@@ -46,21 +45,15 @@ local function check_list(keys)
 end
 
 ---@return FailedKeysCall
-local function parse(request)
-    validation.check_keys(request, REQUEST, 'a call for failed keys')
-    local call = request.failed_keys
-    validation.check_keys(call, CALL, 'failed keys')
+local function parse(call)
+    validation.check_keys(call, CALL_KEYS, 'failed keys')
     check_list(call.add)
     check_list(call.find)
     return call
 end
 
-function failed_keys.is_request(request)
-    return type(request) == 'table' and request.failed_keys ~= nil
-end
-
 --- Remembers the keys of `add`, and replies with the keys of `find` that it knows.
----@param request {failed_keys: FailedKeysCall}
+---@param request FailedKeysCall
 function failed_keys.serve(request)
     local call, refusal = validation.parse(parse, request)
     if call == nil then

@@ -1,6 +1,7 @@
 -- A fingerprint is a hash of a write request that is equal for its retries. It tells a retry from another request with the same
--- idempotency key. It is stored, and the next leader can run another version, so a request that version 0.4 supports must keep the
--- fingerprint that it had there. Any other request is hashed with all of its arguments.
+-- idempotency key. It is stored with the outcome, so the fingerprint of a request must never change.
+--
+-- A plain request is hashed as a list of its values by position. Any other request is hashed by the canonical encoding of its arguments.
 local digest = require('digest')
 local digests = require('records.values.digests')
 local encode_canonically = require('records.values.canonical_encoding')
@@ -9,9 +10,9 @@ local spaces = require('records.catalog.spaces')
 local translation = require('records.write.translation')
 local validation = require('records.values.validation')
 
--- The operations and arguments of version 0.4. A legacy request uses only these. Do not extend these sets.
-local LEGACY_OPERATIONS = validation.set({'add', 'update', 'remove', 'update_many', 'remove_many', 'batch'})
-local LEGACY_ARGUMENTS = validation.set({'rows', 'id', 'changes', 'expected', 'items', 'writes'})
+-- A plain request uses only these operations and arguments. Extending a set would change stored fingerprints.
+local PLAIN_OPERATIONS = validation.set({'add', 'update', 'remove', 'update_many', 'remove_many', 'batch'})
+local PLAIN_ARGUMENTS = validation.set({'rows', 'id', 'changes', 'expected', 'items', 'writes'})
 
 local VALUE_ARGUMENTS = {'changes', 'expected'}
 local NO_VALUES = {}
@@ -57,8 +58,8 @@ local function append_field_values(parts, space, arguments)
     end
 end
 
--- Returns the list of the values to hash, exactly as version 0.4 builds it.
-local function list_legacy_parts(request, catalog)
+-- Returns the list of the values to hash for a plain request.
+local function list_positional_parts(request, catalog)
     local arguments = request.arguments
     local parts = table.new(USUAL_PART_COUNT, 0)
     parts[1] = request.operation
@@ -84,13 +85,13 @@ local function list_legacy_parts(request, catalog)
     return parts
 end
 
-local function is_legacy_request(request)
+local function is_plain_request(request)
     for name in pairs(request.arguments) do
-        if not LEGACY_ARGUMENTS[name] then
+        if not PLAIN_ARGUMENTS[name] then
             return false
         end
     end
-    return LEGACY_OPERATIONS[request.operation] == true
+    return PLAIN_OPERATIONS[request.operation] == true
 end
 
 -- Returns the list of the values to hash for the operation and the arguments of a request.
@@ -98,15 +99,15 @@ local function list_parts(request, catalog)
     if request.identity ~= nil then
         -- If the gateway computed the arguments, they can differ in a retry. `identity` stands for the client's own input.
         return {request.operation, request.identity}
-    elseif is_legacy_request(request) then
-        return list_legacy_parts(request, catalog)
+    elseif is_plain_request(request) then
+        return list_positional_parts(request, catalog)
     end
     return {request.operation, string.hex(digests.sha1(encode_canonically(request.arguments)))}
 end
 
 function hash_request(request, catalog)
     local parts = list_parts(request, catalog)
-    -- Version 0.2 had only one space, spaces.FIRST, and did not hash its name. So that name is still left out.
+    -- Stored fingerprints leave out the name of spaces.FIRST.
     if request.space ~= nil and request.space ~= spaces.FIRST then
         table.insert(parts, {'space', request.space})
     end
@@ -118,7 +119,7 @@ function hash_request(request, catalog)
     return (digest.base64_encode(digests.sha1(json.encode(parts))))
 end
 
--- Returns the fingerprint of a request of records.write. `catalog` has the spaces as the calling gateway declares them.
+-- Returns the fingerprint of a write request. `catalog` has the spaces as the calling gateway declares them.
 local function compute_fingerprint(request, catalog)
     -- The gateway can fill in values from the claims of a token, and these can differ in a retry. `given` is then the write without them.
     local write = request.given or request

@@ -31,14 +31,14 @@ local function end_large_write()
     large_write_count = large_write_count - 1
 end
 
---- Returns the reply of `write(request, ...)`, or TRY_AGAIN without calling `write`.
----@param write fun(request: table, ...): table
+--- Returns the reply of `write(request)`, or TRY_AGAIN without calling `write`.
+---@param write fun(request: table): table
 ---@param request table
-function lua_memory.admit(write, request, ...)
+function lua_memory.admit(write, request)
     local is_scarce = 1024 * collectgarbage('count') > scarce_bytes
     local bytes = is_scarce and #msgpack.encode(request) or 0
     if bytes < LARGE_WRITE_BYTES then
-        return write(request, ...)
+        return write(request)
     end
 
     collectgarbage('step', COLLECTION_FACTOR * bytes / 1024)
@@ -46,7 +46,7 @@ function lua_memory.admit(write, request, ...)
         return {status = 'not_applied', code = 'TRY_AGAIN', message = 'Too many large writes are in progress for lua.memory'}
     end
     large_write_count = large_write_count + 1
-    return fibers.finally(end_large_write, write, request, ...)
+    return fibers.finally(end_large_write, write, request)
 end
 
 return lua_memory

@@ -1,4 +1,4 @@
--- The modes of records.write, as in src/records/query/write.ts. Each has a function for its work, which returns the reply.
+-- The modes of a write, as in src/records/query/write.ts. Each has a function for its work, which returns the reply.
 local attempts = require('records.write.attempts')
 local backlogs = require('records.tasks.backlogs')
 local dry_runs = require('records.write.dry_runs')
@@ -13,7 +13,6 @@ local modes = {}
 
 ---@class Write: SentWrite
 ---@field step table The parsed request (write/steps.lua).
----@field extras table What older nodes ignore.
 ---@field expires_at number On the monotonic clock.
 ---@field is_vinyl boolean
 ---@field given_ids table write/given_ids.lua.
@@ -46,7 +45,7 @@ local function new_read_scope(write)
 end
 
 local function new_read_verifier(write)
-    return repeated_reads.new_verifier(write.request.reads or {}, new_read_scope(write), write.extras.used_fields or {})
+    return repeated_reads.new_verifier(write.request.reads or {}, new_read_scope(write), write.request.used_fields or {})
 end
 
 local function apply_client_write(write)
@@ -68,7 +67,7 @@ local function apply_code_write(write)
 
     local reply
     if write.step.transaction then
-        local rows = write.extras.batch_rows
+        local rows = write.request.batch_rows
         local is_refused = {}
         reply = transactions.apply(write.step.transaction, verify_reads, rows and {rows = rows, is_refused = is_refused})
         if reply.status == 'ok' and next(is_refused) ~= nil then
@@ -79,7 +78,7 @@ local function apply_code_write(write)
     end
     if reply.status == 'ok' then
         reply.response = write.request.response
-        tasks_in_write.store_starts(new_tasks or {}, write.extras.task_starts or {})
+        tasks_in_write.store_starts(new_tasks or {}, write.request.task_starts or {})
     end
     return reply
 end
@@ -103,7 +102,7 @@ local function apply_import(write)
     if reply.status == 'ok' then
         -- The rows of an import would push the outcomes of other clients out of memory.
         reply.rows = {}
-        if write.extras.advances_ids then
+        if write.request.advances_ids then
             given_ids.advance_sequences(write.given_ids)
         end
     end

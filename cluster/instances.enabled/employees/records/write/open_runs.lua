@@ -21,7 +21,7 @@ local IDLE_SECONDS = 2
 -- The default deadline of a request. A task that takes longer replays its steps once in this time.
 local LIFE_SECONDS = 10
 
----@class OpenRunPlace `extras.open_run` of a call.
+---@class OpenRunPlace `open_run` of a call.
 ---@field id string Random, and known only to one attempt of one caller.
 ---@field from integer The number of steps before those of this call. 0 opens the run.
 ---@field to integer The number of steps after this call.

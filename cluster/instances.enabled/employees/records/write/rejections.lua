@@ -25,7 +25,7 @@ function rejections.of_row(space, suffix, details)
     return details
 end
 
--- `referrer` is the name of a space that refers to the row; or true, if an older gateway has found that on another shard.
+-- `referrer` is the name of a space that refers to the row; or true, if the gateway has found that on another shard.
 function rejections.in_use(space, id, referrer)
     return rejections.of_row(space, '_IN_USE', {id = id, referrer = referrer ~= true and referrer or nil})
 end

@@ -1,11 +1,11 @@
 -- Optimistic concurrency control for serializable writes. The gateway sends the reads from which it has computed a write, and the
 -- transaction repeats them. The write is applied only if all results are still the same.
 --
--- A read is {kind, request, result, bucket, step_count}: `request` is for read/single_reads.lua, and `result` is the count, or the digest
--- of the rows or groups, that the gateway has got. The read is repeated after `step_count` steps; by default before the first.
+-- A read is {kind, request, result, bucket, step_count}: `request` is for read/serializable_reads.lua, and `result` is the count, or the
+-- digest of the rows or groups, that the gateway has got. The read is repeated after `step_count` steps; by default before the first.
 local buckets = require('records.catalog.buckets')
 local digested_rows = require('records.read.digested_rows')
-local single_reads = require('records.read.single_reads')
+local serializable_reads = require('records.read.serializable_reads')
 local used_fields = require('records.write.used_fields')
 local validation = require('records.values.validation')
 local yield_points = require('records.values.yield_points')
@@ -65,7 +65,7 @@ end
 ---@param scope ReadScope
 ---@return TransactionAnswer?, table?
 function repeated_reads.answer(read, scope)
-    local answer, obstacle = single_reads.read_in_transaction(read, scope)
+    local answer, obstacle = serializable_reads.answer_in_transaction(read, scope)
     if obstacle ~= nil then
         return nil, {status = 'rejected', code = 'READ_NOT_REPEATABLE', reason = obstacle, space = read.request.space, max = MAX_ROWS}
     end

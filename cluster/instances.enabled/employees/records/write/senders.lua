@@ -1,7 +1,7 @@
 -- Decides whether a write is a retry by the sender of a stored outcome. A gateway names the sender in `repeatable_by`, which is part of
 -- the fingerprint, and in the preset `$issuer`: src/records/store/key-owner.ts.
 --
--- A gateway of version 0.10.0 gives `repeatable_by` only if something is hidden from the sender, and has a visitor's address there. So an
+-- A stored outcome can be from an attempt that gave no `repeatable_by`, or a visitor's address in its place. So an
 -- outcome without it gets a mark of its author, and the two attempts of one sender can have different fingerprints.
 local digest = require('digest')
 local digests = require('records.values.digests')
@@ -21,7 +21,7 @@ local ALL_VISITORS = 'visitor:'
 ---@field step {catalog: table}
 ---@field fingerprint string?
 ---@field presets table<string, string>?
----@field author string[]? Begins with the subject. Older gateways send no author.
+---@field author string[]? Begins with the subject.
 
 ---@alias StoredOutcome {fingerprint: string, reply: {sender: string?, presets: table<string, string>?}}
 
@@ -61,14 +61,14 @@ end
 ---@param write SentWrite
 ---@param stored StoredOutcome
 ---@return boolean
-local function is_from_other_version(write, stored)
+local function is_from_same_subject(write, stored)
     local subject = find_subject(write)
     if subject == nil then
         return false
     end
     local owner = to_owner(subject)
     if stored.fingerprint == compute_fingerprint(write, nil) then
-        -- Nodes of version 0.10.0 do not mark the refusals of write/placement.lua, or erased outcomes.
+        -- A stored refusal of write/placement.lua, or an erased outcome, can lack the mark.
         local mark = stored.reply.sender
         return mark == nil or mark == hash_subject(write, owner) or mark == hash_subject(write, subject)
     end
@@ -96,7 +96,7 @@ function senders.is_retry(write, stored)
     if presets.differ(stored.reply.presets, write.presets) then
         return false
     end
-    return stored.fingerprint == write.fingerprint or is_from_other_version(write, stored)
+    return stored.fingerprint == write.fingerprint or is_from_same_subject(write, stored)
 end
 
 return senders

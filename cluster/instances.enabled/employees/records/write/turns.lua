@@ -28,7 +28,7 @@ local QUORUM_TIMEOUT = 0.05
 ---@field uses FieldSet
 ---@field changes FieldSet
 
----@class WantedTurn `extras.turn` of a write.
+---@class WantedTurn `turn` of a write.
 ---@field gateway string
 ---@field claims TurnClaim[]
 ---@field seconds number The time within which the call commits again, once its turn has begun.
@@ -132,7 +132,7 @@ end
 ---@param write Write
 ---@return HeldRows?
 local function choose_held_rows(write, reply)
-    local wanted = write.extras.turn
+    local wanted = write.request.turn
     local lost = wanted.rows ~= nil and reply.code == 'READS_CHANGED' and wanted.rows[reply.place + 1]
     if lost and is_claimed(wanted, lost.read) then
         return held_rows.parse(wanted.rows, write.step.catalog)
@@ -154,7 +154,7 @@ end
 ---@param write Write
 ---@param rows HeldRows?
 local function wait_for_turn(write, rows)
-    local wanted = write.extras.turn
+    local wanted = write.request.turn
     local turn = {request_id = write.id, wanted = wanted, begun = fiber.cond(), rows = rows, expires_at = write.expires_at}
     table.insert(queue, turn)
     advance()
@@ -177,7 +177,7 @@ end
 ---@param write Write
 ---@param turn Turn
 local function uses_turn(write, turn)
-    local wanted = write.extras.turn
+    local wanted = write.request.turn
     if turn.ends_at == nil or turn.wanted.gateway ~= wanted.gateway then
         return false
     end
@@ -187,7 +187,7 @@ end
 --- Raises TURN_TAKEN if the write would make a call of another gateway run again during its turn. That is not stored as the outcome.
 ---@param write Write
 function turns.check(write)
-    local wanted = write.extras.turn
+    local wanted = write.request.turn
     if wanted == nil then
         return
     end
@@ -222,7 +222,7 @@ end
 ---@return Turn[]
 local function list_holders(write)
     local now = clock.monotonic()
-    local wanted = write.extras.turn
+    local wanted = write.request.turn
     local holders = {}
     for _, turn in ipairs(queue) do
         if wanted ~= nil and uses_turn(write, turn) then
@@ -277,7 +277,7 @@ function turns.finish(write, reply)
     if is_final then
         turn_waits.forget(write.id)
     end
-    local wanted = write.extras.turn
+    local wanted = write.request.turn
     if wanted == nil then
         return
     end

@@ -1,4 +1,4 @@
--- records.write: one call is one synchronous transaction, which stores the change, the request id and the reply. A
+-- The operation `write`: one call is one synchronous transaction, which stores the change, the request id and the reply. A
 -- retry with the same id gets the stored reply, "ok" or "rejected", from this leader or the next. A late duplicate of a
 -- finished request therefore changes nothing.
 local attempts = require('records.write.attempts')
@@ -31,17 +31,23 @@ local turns = require('records.write.turns')
 local validation = require('records.values.validation')
 local write_gate = require('records.storage.write_gate')
 
-local OPTIONS = validation.set({'expires_at'})
--- Every key except `request_id`, `deadline`, `access`, `reads`, `omits_rows`, `is_probe`, `is_trial`, `is_constrained`, `tasks`,
--- `response`, `transaction`, `dry_run`, `authors` and those of sharding must be part of the fingerprint. `is_constrained` only makes a node
--- without constraints refuse the write. `response` is the HTTP response of a route, which a retry gets again.
+-- `WriteRequest` in src/records/protocol/writes.ts describes the keys.
 local REQUEST = validation.set({
-    'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings', 'access', 'reads',
-    'given', 'omits_rows', 'is_probe', 'is_trial', 'is_constrained', 'tasks', 'response', 'transaction', 'dry_run', 'authors',
+    -- What is written, and by whom. Only these keys make up the fingerprint (write/fingerprints.lua).
+    'space', 'operation', 'arguments', 'given', 'identity', 'repeatable_by',
+    -- The attempt.
+    'op', 'hash', 'request_id', 'expires_at', 'author', 'presets',
+    -- Modes (write/modes.lua).
+    'is_probe', 'is_trial', 'omits_rows', 'dry_run',
+    -- Rules, constraints and sharding.
+    'access', 'authors', 'is_constrained', 'bucket', 'findings',
+    -- Custom code and tasks.
+    'reads', 'used_fields', 'transaction', 'response', 'turn', 'open_run', 'closes_run', 'tasks', 'task_starts', 'traversal_id', 'batch_rows',
+    -- Imports and restores.
+    'advances_ids', 'keeps_times', 'keeps_unchanged_authors', 'skips_transitions', 'completes_references',
 })
--- The keys of `extras` that the steps read from the state of a row.
-local ROW_EXTRAS = {'keeps_times', 'keeps_unchanged_authors', 'skips_transitions', 'completes_references', 'traversal_id'}
-local NO_EXTRAS = {}
+-- The keys of a request that the steps read from the state of a row.
+local ROW_SETTINGS = {'keeps_times', 'keeps_unchanged_authors', 'skips_transitions', 'completes_references', 'traversal_id'}
 -- Seconds for which a dry run can wait for other writes. A late one does no harm, so it needs no deadline from the gateway.
 local DRY_RUN_TIMEOUT = 5
 -- With more rows, a write yields between validation and insertion: each takes about 2 ms with the longest texts.
@@ -49,9 +55,9 @@ local MANY_ROWS = 20
 local SCHEMA_CHANGED = 'The schema has changed during the write'
 
 -- Sets only the keys of `step` that a write needs. Even a nil takes a slot, and the table is allocated again for a ninth one.
-local function parse(request, options, hash)
+local function parse(request)
+    local hash = request.hash
     validation.check_keys(request, REQUEST, 'a write')
-    validation.check_keys(options, OPTIONS, 'the options of a write')
     if readiness.problem() then
         validation.lack(readiness.problem())
     elseif request.bucket ~= nil and not buckets.is_on() then
@@ -113,14 +119,14 @@ local function pass_gate(expires_at)
 end
 
 -- Returns the parsed write, or nil and a reply. Yields if the write is large, or follows large writes.
-local function parse_in_turn(request, options, hash, expires_at)
+local function parse_in_turn(request, expires_at)
     local gate_refusal = write_gate.is_crowded() and pass_gate(expires_at)
     if gate_refusal then
         return nil, gate_refusal
     end
 
     local schema_version = binding.schema_version()
-    local step, refusal, has_yielded = long_parses.run(expires_at, validation.parse, parse, request, options, hash)
+    local step, refusal, has_yielded = long_parses.run(expires_at, validation.parse, parse, request)
     if not has_yielded then
         return step, refusal
     elseif binding.schema_version() ~= schema_version then
@@ -145,27 +151,23 @@ local function share_setting(targets, name, value)
 end
 
 -- Applies one write. Refuses it after its deadline, so that a request that waited in the socket of a frozen leader is
--- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
--- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
--- `author` is {subject, operation, depth of a task}: an argument, because older nodes ignore those, and refuse unknown keys. So is
--- `extras`: {presets, used_fields, advances_ids, keeps_times, keeps_unchanged_authors, skips_transitions, completes_references, open_run,
--- closes_run, turn, task_starts, traversal_id, batch_rows}, which src/records/query/write.ts describes.
-local function serve(request, options, hash, author, extras)
-    extras = extras or NO_EXTRAS
-    local expires_at = options ~= nil and options.expires_at
-        or clock.monotonic() + request.deadline / 1000 - clock.time()
+-- not applied when the leader resumes. `request.expires_at` is the deadline on this node's monotonic clock, in seconds.
+local function serve(request)
+    local expires_at = request.expires_at
     if request.dry_run ~= nil then
         expires_at = clock.monotonic() + DRY_RUN_TIMEOUT
+    elseif type(expires_at) ~= 'number' then
+        return validation.unsupported('A write needs expires_at: its deadline on the monotonic clock of this node, in seconds')
     end
-    if extras.closes_run ~= nil then
-        open_runs.close(extras.closes_run)
+    if request.closes_run ~= nil then
+        open_runs.close(request.closes_run)
     end
     if modes.is_bulk(request) then
         -- Between two sweeps, bulk work could use up the room that is meant for other writes.
         backlogs.update()
     end
     local schema_version = binding.schema_version()
-    local step, refusal = parse_in_turn(request, options, hash, expires_at)
+    local step, refusal = parse_in_turn(request, expires_at)
     if refusal ~= nil then
         return refusal
     end
@@ -193,14 +195,14 @@ local function serve(request, options, hash, author, extras)
     share_setting(targets, 'authors', step.authors)
     share_setting(targets, 'is_trial', request.is_trial)
     share_setting(targets, 'is_import', request.omits_rows)
-    for _, name in ipairs(ROW_EXTRAS) do
-        share_setting(targets, name, extras[name])
+    for _, name in ipairs(ROW_SETTINGS) do
+        share_setting(targets, name, request[name])
     end
     local mode = modes.choose(request)
     local write = {
         id = key, request = request, step = step, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
-        space = step.space and step.space.name, author = author, presets = extras.presets,
-        extras = extras, given_ids = given_ids.collect(targets),
+        space = step.space and step.space.name, author = request.author, presets = request.presets,
+        given_ids = given_ids.collect(targets),
         can_be_forwarded = request.dry_run ~= nil or tasks ~= nil and tasks.completed ~= nil and not tasks.completed.is_forwarded,
         targets = buckets.is_on() and targets,
     }

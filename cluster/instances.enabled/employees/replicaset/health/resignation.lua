@@ -71,8 +71,11 @@ local function is_in_cooldown(sickness)
 end
 
 -- Returns {name -> answer} when all peers have answered, when the optional `is_enough(answers)` is true, or after a timeout.
----@param request SuccessionRequest
-local function ask_followers(request, is_enough)
+---@param op 'report_fitness'|'prepare_election'
+---@param succession_request SuccessionRequest
+local function ask_followers(op, succession_request, is_enough)
+    local request = table.copy(succession_request)
+    request.op = op
     local timeout = heartbeats(CALL_TIMEOUT_HEARTBEATS)
     return peers.ask_all(early_election.peers, 'replicaset.can_take_over', {request}, timeout, is_enough)
 end
@@ -82,7 +85,7 @@ end
 ---@return table<string, Fitness>?
 local function find_fit_majority(request)
     local quorum = math.max(members.quorum(), box.info.synchro.quorum)
-    local answers = ask_followers(request)
+    local answers = ask_followers('report_fitness', request)
 
     local fit = {}
     local count = 0
@@ -133,7 +136,7 @@ local function announce_successor(request, fit)
         end
         return true
     end
-    ask_followers(request, have_all_fit_answered)
+    ask_followers('prepare_election', request, have_all_fit_answered)
 end
 
 -- Returns when this node can be a candidate again: it is healthy, or the others cannot keep a leader without it.

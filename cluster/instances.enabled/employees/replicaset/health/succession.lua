@@ -81,7 +81,7 @@ end
 
 ---@param request SuccessionRequest
 ---@return Fitness
-local function report_fitness(request)
+function succession.report_fitness(request)
     local leader = members.replica_of(request.leader)
     return {
         status = 'ok',
@@ -95,22 +95,13 @@ end
 -- Keeps this node from running for election, unless it is the successor. Every candidate starts an election when the leader
 -- resigns, and two candidates split the vote.
 ---@param request SuccessionRequest
-local function prepare_election(request)
+function succession.prepare_election(request)
     succession.note_announcement(request)
     if request.successor ~= members.self() then
         -- yield_candidacy() stands back only for a candidate whose log is at least as long as this node's. math.huge passes that check.
         candidate_backoff.yield_candidacy({candidate = request.successor, term = request.term, log_length = math.huge})
     end
     return {status = 'ok'}
-end
-
--- Returns the reply to either call of a sick leader.
----@param request SuccessionRequest
-function succession.answer(request)
-    if request.successor == nil then
-        return report_fitness(request)
-    end
-    return prepare_election(request)
 end
 
 -- Notes that a leader is about to resign.
