@@ -154,37 +154,72 @@ local function extend_slice()
     end
 end
 
--- Does the work for each new or changed space in advance, and yields meanwhile. configure() must not yield, and then finds that work done.
-local function prepare(config)
+-- Lets the leader check the schema again. Before start_fibers(), its first check is still to come.
+local function ensure_again()
+    if running.ensure_again ~= nil then
+        running.ensure_again()
+    end
+end
+
+-- These calls are idempotent, and independent of each other.
+local function install_hooks()
+    jit.opt.start(unpack(JIT_LIMITS))
+    safe_snapshots.start()
+    log_order.guard_schema()
+    synchronous_schema.start()
+    comparison.start()
+    withheld_spaces.install()
+end
+
+-- Does the work for each new or changed space in advance, and yields meanwhile. replace_declaration() then finds that work done.
+local function prepare_declaration(config)
     local pause = slices.new_pause()
     spaces.prepare((parse(config.spaces)), pause)
     hash.compute(config.spaces, config.access, config.removed_spaces, pause)
 end
 
-local function configure(config)
-    local declared, mistakes = parse(config.spaces)
-    last_parsed = nil
-    local published, unpublished = globals.publish(previous_version.functions)
-    running.mistakes, running.functions = validation.set(problems.texts(mistakes)), entries.sorted_keys(published)
-    shard.configure({is_ensured = schema.is_ensured, can_differ = schema.can_differ, ensure_again = function() running.ensure_again() end})
-    samples.take(declared)
+-- These calls are independent of each other.
+local function set_limits(config)
     outcomes.configure(config)
     lua_memory.configure()
-    own_file.configure(config.spaces, config.access, config.removed_spaces)
-    spaces.configure(declared, problems.sorted(mistakes, unpublished))
-    attempts.forget()
-    upgrades.start()
     retention.configure(config.changes, task_backlogs.list_kept)
-    recorded_spaces.configure(config.changes ~= false)
-    word_backlog.configure(function() running.ensure_again() end)
-    rebuild.configure({min_rows = tonumber(config.rebuild_min_rows), ensure_again = function() running.ensure_again() end})
+end
+
+-- Returns a problem for each Lua global that another program has taken.
+local function publish_functions()
+    local published, global_problems = globals.publish(previous_version.functions)
+    running.functions = entries.sorted_keys(published)
     grants.configure(published)
+    return global_problems
+end
+
+local function replace_declaration(config, global_problems)
+    local declared, mistakes = parse(config.spaces)
+    last_parsed = nil
+    running.mistakes = validation.set(problems.texts(mistakes))
+
+    -- A sharded space is served only if its stored rows fit its buckets, so a sample of them is tested first.
+    shard.configure({is_ensured = schema.is_ensured, can_differ = schema.can_differ, ensure_again = ensure_again})
+    samples.take(declared)
+
+    -- No request may run between these two calls: it would get the former spaces for the new hash.
+    own_file.configure(config.spaces, config.access, config.removed_spaces)
+    spaces.configure(declared, problems.sorted(mistakes, global_problems))
+    attempts.forget()
+end
+
+-- Sets the triggers by which the change log, the word indexes and the copies of a rebuild follow the rows of the declared spaces.
+local function follow_writes(config)
+    upgrades.start()
+    recorded_spaces.configure(config.changes ~= false)
+    word_backlog.configure(ensure_again)
+    rebuild.configure({min_rows = tonumber(config.rebuild_min_rows), ensure_again = ensure_again})
 end
 
 local function ensure_schema()
     local term = leadership.info().term
     recorded_spaces.update()
-    local done, result = pcall(schema.ensure, running.functions, function() running.ensure_again() end)
+    local done, result = pcall(schema.ensure, running.functions, ensure_again)
     if done and result ~= nil then
         grants.mark_granted(term)
     elseif not done then
@@ -194,31 +229,41 @@ local function ensure_schema()
     return done and result
 end
 
--- Called again when the configuration is reloaded.
-function role.apply(config)
-    extend_slice()
-    jit.opt.start(unpack(JIT_LIMITS))
-    safe_snapshots.start()
-    log_order.guard_schema()
-    synchronous_schema.start()
-    comparison.start()
-    withheld_spaces.install()
-    prepare(config or {})
-    extend_slice()
-    configure(config or {})
-    if running.stops ~= nil then
-        running.ensure_again()
-        return
-    end
+local function start_fibers()
     trusted_clock.check_against_data(change_log.find_newest_time())
     -- First, because on Tarantool 2 a held poll would otherwise wait for ensure_schema.
     local stop_leadership = leadership.start()
-    local stop_ensuring, ensure_again = leadership.on_writable(ensure_schema)
-    running.ensure_again, running.stops = ensure_again, {stop_ensuring, shard.stop, stop_leadership}
+    local stop_ensuring, wake_ensuring = leadership.on_writable(ensure_schema)
+    running.ensure_again = wake_ensuring
+    running.stops = {stop_ensuring, shard.stop, stop_leadership}
     for fiber_name, job in pairs(SWEEPERS) do
         table.insert(running.stops, sweeper.start(fiber_name, job))
     end
     table.insert(running.stops, clock_survey.start())
+end
+
+-- Called at the start of the node, and again when the configuration is reloaded.
+function role.apply(config)
+    config = config or {}
+
+    -- Requests can run meanwhile. After a reload, they still get the former declaration.
+    extend_slice()
+    install_hooks()
+    prepare_declaration(config)
+
+    -- The node switches to the new configuration. No request may see a part of it, so these steps take no pauses.
+    extend_slice()
+    set_limits(config)
+    local global_problems = publish_functions()
+    replace_declaration(config, global_problems)
+    follow_writes(config)
+
+    -- Only now may the leader change the schema.
+    if running.stops == nil then
+        start_fibers()
+    else
+        ensure_again()
+    end
 end
 
 -- Tarantool 3.4 and later also call this at a shutdown, while the node still accepts writes: they must be recorded.
