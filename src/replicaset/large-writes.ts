@@ -59,8 +59,8 @@ export class LargeWrites {
   }
 
   /** Returns null if the write is small. */
-  createSlot(request: object): LargeWriteSlot | null {
-    const bytes = estimateBytes(request);
+  createSlot(write: object): LargeWriteSlot | null {
+    const bytes = estimateBytes(write);
     const throttle = this.#classes.find(({ minBytes }) => bytes >= minBytes)?.throttle;
     if (throttle === undefined) return null;
 

@@ -98,7 +98,7 @@ test('the gateway and the nodes agree on 1,000 random filters', async () => {
       return [graphqlName, { list, value: list[0], flag: random.next() < 0.5 }[operand]];
     });
   const select = async (filter: object, after: unknown = null): Promise<Row[]> => {
-    const scan = { space: 'samples', order: 'id', limit: 10_000, filter, after };
+    const scan = { space: 'samples', order: 'id', limit: 100, filter, after };
     const { rows, scanned_to: scannedTo } = await readOnNode(cluster(), node, { kind: 'page', ...scan });
     return [
       ...rows.map((row: unknown) => new Row(row)),

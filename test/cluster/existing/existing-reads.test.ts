@@ -49,12 +49,24 @@ const { read, page, run } = useExistingSpaces(
    end`,
 );
 
-/** All rows of a scan, in as many calls as the node needs. */
-async function list(scan: object, after?: unknown): Promise<readonly (readonly unknown[])[]> {
-  const reply = await page({ ...scan, after });
-  expect(reply).toMatchObject({ status: 'ok' });
-  const { rows, scanned_to: next } = reply;
-  return next === undefined ? rows : [...rows, ...(await list(scan, next))];
+const swapReplyBytes = `local calls = require('records.read.calls')
+  local former = calls.BYTES
+  calls.BYTES = ...
+  return former`;
+
+/** All rows of a scan. Each call has room for only one row, so the node continues the scan from the key of each row. */
+async function list(scan: object): Promise<readonly (readonly unknown[])[]> {
+  const usualBytes = await run(swapReplyBytes, 1);
+  const rows: (readonly unknown[])[] = [];
+  let after: unknown;
+  do {
+    const reply = await page({ ...scan, after });
+    expect(reply).toMatchObject({ status: 'ok' });
+    rows.push(...reply.rows);
+    after = reply.scanned_to;
+  } while (after !== undefined);
+  await run(swapReplyBytes, usualBytes);
+  return rows;
 }
 const idsOf = async (scan: object) => (await list(scan)).map(([id]) => id);
 

@@ -31,17 +31,20 @@ const { add, page, problems, run } = useExistingSpaces(
 
 type Word = readonly [id: number, text: string];
 
+const pageSize = 40;
+
 async function list(scan: object, after?: unknown): Promise<readonly Word[]> {
-  const reply = await page({ order: 'text', limit: 40, ...scan, after });
+  const reply = await page({ order: 'text', limit: pageSize, ...scan, after });
   expect(reply).toMatchObject({ status: 'ok' });
-  const [{ rows, scanned_to: next }] = reply.pages;
+  const { rows, scanned_to: scannedTo } = reply;
+  const next = rows.length === pageSize ? rows.at(-1).toReversed() : scannedTo;
   return next === undefined ? rows : [...rows, ...(await list(scan, next))];
 }
 const textsOf = async (scan: object) => (await list(scan)).map(([, text]) => text);
 
 test('the index serves a prefix', async () => {
-  const { pages } = await page({ space: 'names', order: 'text', filter: { text: { starts_with: 'c' } } });
-  expect(pages).toMatchObject([{ rows: { length: 2 }, examined: 2 }]);
+  const answer = await page({ space: 'names', order: 'text', filter: { text: { starts_with: 'c' } } });
+  expect(answer).toMatchObject({ rows: { length: 2 }, examined: 2 });
 });
 
 describe.each(['own_words', 'vinyl_words', 'exact_words'])('%s', (name) => {

@@ -46,7 +46,7 @@ beforeEach(() => {
     desks: [[7, 1, null]],
   });
   replicaSet = new FakeReplicaSet(clock, records);
-  const writer = createWriter({ home: replicaSet, clock }, null);
+  const writer = createWriter({ home: replicaSet }, null);
   write = (given, attempt) => writer(given, attempt, { deadlineAt: clock.now() + 1500 });
 });
 

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import TarantoolConnection from 'tarantool-driver';
-import { expiresIn } from '../../testkit/node-clock.js';
 import { CompleteReplies } from './complete-replies.js';
 
 /** As in the GraphQL schema. */
@@ -87,7 +86,8 @@ export class Employees {
       op: 'write',
       space,
       request_id: randomUUID(),
-      expires_at: expiresIn(writeTimeoutMs),
+      // The node runs on this host, and so has the same monotonic clock.
+      expires_at: Number(process.hrtime.bigint()) / 1e9 + writeTimeoutMs / 1_000,
       operation: 'add',
       arguments: { rows: [[null, name, position, salary]] },
     });

@@ -35,6 +35,7 @@ local PLAIN_STATUS_REQUEST = {op = 'status'}
 
 -- LuaJIT enlarges the stack for the results of unpack(), although they are dropped.
 local function reserve_stack(slot_count)
+    ---@diagnostic disable-next-line: discard-returns
     unpack(NO_VALUES, 1, slot_count)
 end
 
@@ -92,6 +93,7 @@ local function create_stored_function(function_name)
         if request == nil then
             request = PLAIN_STATUS_REQUEST
         end
+        ---@type Operation|false|nil
         local serve = type(request) == 'table' and by_name[request.op]
         if not serve then
             local names = table.concat(entries.sorted_keys(by_name), ', ')

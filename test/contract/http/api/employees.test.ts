@@ -125,7 +125,7 @@ describe('reading', () => {
       data: { replica: found, node: found, leader: found, linearizable: found },
     });
     const passed = { request_id: 'mine', applied_at: expect.any(Number) };
-    expect(gateway.replicaSet.calls.map(({ options }) => Object(options).bookmark)).toEqual([
+    expect(gateway.replicaSet.calls.map(({ request }) => Object(request).bookmark)).toEqual([
       passed,
       passed,
       undefined,

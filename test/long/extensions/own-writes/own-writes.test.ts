@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { asObject } from '../../../../src/base/json.js';
 import { OperationError } from '../../../../src/extensions/api.js';
 import { NewIds } from '../../../../src/records/store/transaction/new-ids.js';
 import { Replays } from '../../../../src/records/store/transaction/replays.js';

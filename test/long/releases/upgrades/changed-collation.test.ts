@@ -53,8 +53,8 @@ async function listsDuring(change: () => Promise<void>): Promise<readonly (reado
 
 const waitForOrder = (node: string, names: readonly string[]) =>
   waitFor(`${node} lists ${names.join()}`, async () => {
-    const { pages } = await on(node).page({ space: 'users', order: 'name' });
-    return String(pages?.[0].rows.map(([, name]: string[]) => name)) === String(names);
+    const { rows } = await on(node).page({ space: 'users', order: 'name' });
+    return String(rows?.map(([, name]: string[]) => name)) === String(names);
   });
 
 const waitForProblem = (node: string, text: string) =>

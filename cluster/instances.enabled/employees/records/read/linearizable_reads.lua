@@ -47,8 +47,8 @@ local function release_lock()
     long_read_lock:get()
 end
 
---- Returns the reply of serve(...), and lets only one such call run at a time. Each then first waits for a majority of the nodes, which lets
---- the event loop run between two reads. A hundred long reads without a break would delay the leader's heartbeats until it is deposed.
+--- Returns the reply of serve(...), and lets only one such call run at a time. Each first waits for a majority of the nodes, which
+--- lets the event loop run between two reads. A hundred long reads without a break would delay the leader's heartbeats until it is deposed.
 ---@param serve fun(...): table
 function linearizable_reads.run_alone(serve, ...)
     if not long_read_lock:put(true, LOCK_TIMEOUT) then

@@ -79,7 +79,7 @@ function serializable_reads.parse(read, scope)
     local query, refusal = validation.parse(queries.parse, PARSED_KINDS[read.kind], read.request, scope.catalog)
     if refusal ~= nil and refusal.status == 'rejected' then
         return nil, 'shard'
-    elseif refusal ~= nil then
+    elseif query == nil then
         error(refusal, 0)
     elseif not queries.reads_only(query, scope.engine) then
         return nil, 'engine'
