@@ -54,7 +54,7 @@ export const encodeWriteTasks = (enqueued: readonly NewTask[], completion: TaskC
   ...(completion && { completed: encodeCompletion(completion) }),
 });
 
-/** Builds `task_starts` for the extras of a write: `GivenStart` in records/tasks/in_write.lua. */
+/** Builds `task_starts` of a write: `GivenStart` in records/tasks/in_write.lua. */
 export const encodeTaskStarts = (enqueued: readonly NewTask[]) =>
   enqueued.flatMap(({ start }, index) => {
     if (start === undefined) return [];

@@ -47,7 +47,7 @@ export interface JoinScope {
 }
 
 /**
- * Makes sure that a read has a budget: a limit on the rows that a node may examine. `CustomCodeReader` sends a budget only
+ * Makes sure that a read has a budget: a limit on the rows that a node may examine. A read with digests gets a budget only
  * with a complex filter, and a filter can look simple once its relations were replaced by values. Any filter with `$and`
  * counts as complex, so this adds an empty `$and`.
  */

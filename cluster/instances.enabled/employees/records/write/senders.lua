@@ -17,7 +17,7 @@ local ALL_VISITORS = 'visitor:'
 
 ---@class SentWrite
 ---@field id string The idempotency key.
----@field request table The request of records.write.
+---@field request table
 ---@field step {catalog: table}
 ---@field fingerprint string?
 ---@field presets table<string, string>?
