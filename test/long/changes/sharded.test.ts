@@ -83,7 +83,7 @@ test('a space without a sharding key is followed on its shard', async () => {
 test('a node refuses a gateway that does not know the sharding', async () => {
   const reply = await cluster().evaluate(
     'shard-a',
-    "return require('records.read.changes')({space = 'notes', changes = {}})",
+    "return records.get({op = 'read_changes', space = 'notes'})",
   );
   expect(reply).toMatchObject({ status: 'rejected', code: 'NOT_AVAILABLE' });
 });

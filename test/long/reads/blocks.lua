@@ -9,7 +9,6 @@ local spaces = require('records.catalog.spaces')
 local tuple_fields = require('records.values.tuple_fields')
 local wire = require('records.values.wire')
 
-local ANY_KEYS = setmetatable({}, {__index = function() return true end})
 -- MessagePack never uses this byte.
 local UNKNOWN_VALUE = '\xc1'
 local MISFITS = {-1, 0.5, 0 / 0, math.huge, true, 'text', 'a\xff', {1}, require('uuid').new(), require('decimal').new('1.5')}
@@ -34,7 +33,7 @@ function subject.fill(name, text)
 end
 
 local function answer(request, meter)
-    local query = queries.parse(request.kind, request, ANY_KEYS, spaces.catalog())
+    local query = queries.parse(request.kind, request, spaces.catalog())
     for bound, id in pairs(request.bounds or {}) do
         query[bound] = wire.to_index_key(query.order, box.space[request.space]:get(id))
     end

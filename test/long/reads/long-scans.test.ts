@@ -120,7 +120,7 @@ test.each([
   ['an index of another type', 'code: { gt: "a" }'],
 ])('a sum begins again if its index is dropped, and %s remains', async (_, condition) => {
   const hideIndex = `
-    local space = args[4]:find('items')
+    local space = args[3]:find('items')
     local all = space.indexes
     space.indexes = require('fun').filter(function(index) return index.columns[1].field.name ~= 'size' end, all):totable()
     rawset(_G, 'show_index', function() space.indexes = all rawset(_G, 'show_index', nil) end)`;

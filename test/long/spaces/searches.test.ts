@@ -161,7 +161,7 @@ test.each(['own_tasks', 'memtx_tasks', 'vinyl_tasks'])(
       const pages = await readInSteps({ ...request, after: keyOf(after), before: keyOf(before) });
 
       expect(pages.flatMap((reply) => reply.rows)).toEqual(rows.slice(0, limit));
-      expect(pages.at(-1).scanned_to ?? null).toEqual(keyOf(rows[limit - 1] ?? null));
+      expect(pages.at(-1)).not.toHaveProperty('scanned_to');
       expect(await countInSteps(search)).toBe(all.length);
     });
     await fc.assert(property, { numRuns: 150 });

@@ -21,7 +21,7 @@ const updateMissingSales: Script<Name> = async ({ sales }) => {
 const countCalls = `rawset(_G, 'get_count', 0)
   local pages = records.pages
   records.pages = function(batch)
-    if batch.reads[1].kind == 'rows' then
+    if batch.reads[1] ~= nil and batch.reads[1].kind == 'rows' then
       get_count = get_count + 1
     end
     return pages(batch)
