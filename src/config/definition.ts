@@ -302,7 +302,7 @@ function warnOfClosedSpaces(spaces: readonly Space[]): readonly string[] {
 }
 
 /**
- * Returns a warning for each string with `{{ }}` inside the value. The gateway and older nodes take such strings
+ * Returns a warning for each string with `{{ }}` inside the value. The gateway and earlier versions of Tarantool take such strings
  * literally, but Tarantool 3.6 and later read the braces as a variable, and have no way to escape them.
  */
 function warnOfTemplates(value: unknown, path: string): readonly string[] {

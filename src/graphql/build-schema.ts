@@ -118,7 +118,7 @@ function addMonitoringTypes(draft: SchemaDraft): void {
 
 /** Renames built-in types whose names the project uses, in the global metadata of type-graphql. */
 function renameConflictingTypes(takenNames: readonly string[]): void {
-  // Version 0.3 allowed a project to use these names. So that such a project stays valid, the built-in type gives way.
+  // These names are not reserved, so the built-in type gives way to a project that uses one.
   const unreservedTypes = { DeclarationProblem, ShardBuckets, TopologySnapshot };
   for (const [name, type] of Object.entries(unreservedTypes)) {
     const metadata = getMetadataStorage().objectTypes.find(({ target }) => target === type);

@@ -24,7 +24,7 @@ interface LockOptions {
 /** The process that holds a lock. */
 interface LockHolder {
   readonly pid: string;
-  /** The folder of its config.yaml. Undefined if the process runs version 0.4, which sends only its id. */
+  /** The folder of its config.yaml. Undefined if the reply has only the id. */
   readonly projectFolder: string | undefined;
 }
 

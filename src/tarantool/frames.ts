@@ -9,7 +9,7 @@ const greetingLineLength = 64;
 const greetingLength = 2 * greetingLineLength;
 /** The prefix of a frame is the length of its packet as a MessagePack uint 32: a marker byte and 4 bytes. */
 export const prefixLength = 5;
-/** The longest packet that is accepted. Nodes limit their replies to 7 MiB, except for nodes that run version 0.3 of this package. */
+/** The longest packet that is accepted. Nodes limit their replies to 7 MiB. */
 export const maxFrameLength = 8 * 1024 * 1024;
 /** An oversized packet is skipped only up to this length. A greater length is an error: the bytes are most likely not IPROTO. */
 const maxSkippedLength = 2 ** 30;

@@ -31,7 +31,7 @@ const request: PlainRequest = {
   body: Buffer.concat([Buffer.of(markers.fixmap + 1, eventKey), packer.pack('replicaset.loading')]),
 };
 
-/** Resolves to null if the node is not loading, does not reply, or has no such event: Tarantool 2.6, and nodes before version 0.8. */
+/** Resolves to null if the node is not loading, does not reply, or has no such event, as on Tarantool 2.6. */
 export async function pollLoadingNode({ host, port }: Address): Promise<ProcessUsage | null> {
   const socket = connect({ host, port, signal: AbortSignal.timeout(replyTimeoutMs) });
   const splitter = new FrameSplitter({ maxFrameLength });

@@ -35,7 +35,7 @@ const shardSchema = z.object({
   node: z.string(),
   /** The time of the snapshot, by the clock of the leader. */
   time: z.string(),
-  /** The hash of the declared spaces that the node served; absent from backups of version 0.5.0. */
+  /** The hash of the declared spaces that the node served. A manifest can lack it. */
   declaration: z.string().optional(),
   /** The buckets of the shard, as ranges such as `1-1500,1502`. Empty without sharding. */
   buckets: z.string().regex(/^[\d,-]*$/),

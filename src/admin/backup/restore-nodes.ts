@@ -213,7 +213,7 @@ async function writeNodeFiles(
 
 /**
  * Lists the spaces and fields that config.yaml opens to more users than when the backup was made, and the changed permissions. Both
- * lists are empty if the former access is unknown, because data from before version 0.5.0 does not record its declared spaces.
+ * lists are empty if the former access is unknown, because the backup stores no declaration.
  */
 function compareAccess(
   shards: readonly PreparedShard[],

@@ -39,7 +39,7 @@ const openedShardSchema = z.object({
   rows: z.record(z.string(), z.number()),
   buckets: z.array(z.number()),
   files: z.array(z.string().transform((path) => normalize(path))).transform(selectSnapshotFiles),
-  /** The key `spaces` of config.yaml as JSON; absent from the data of versions before 0.5.0. */
+  /** The key `spaces` of config.yaml as JSON; absent if the data has no stored declaration. */
   declaration: z.string().optional(),
   /** The key `access` of that config.yaml; absent if the file had none. */
   access: z.unknown().optional(),

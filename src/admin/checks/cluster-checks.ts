@@ -84,7 +84,7 @@ function checkMajority(facts: ClusterFacts): CheckVerdict {
   const cutOffNodes = reachable.filter((node) => isCutOffFromLeader(node, leader));
   const configuredQuorum = computeQuorum(facts.nodes);
   // The quorum that the nodes report is preferred, because it includes registered members that config.yaml no longer lists.
-  // Older nodes report no quorum.
+  // Nodes on Tarantool 2.6 report no quorum.
   const quorum = getMembership({ leader, nodes: views }).quorum ?? configuredQuorum;
   const spareCount = reachable.length - cutOffNodes.length - quorum;
 

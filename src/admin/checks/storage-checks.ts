@@ -83,15 +83,7 @@ function checkRebuilds(facts: ClusterFacts): readonly CheckVerdict[] {
   const doGatewaysWait = listOtherDeclarations(declarations).length > 0;
   return listDiagnosedNodes(facts).flatMap(({ name, diagnosis: { rebuild, pendingConstraints } }) => {
     const warnings = doGatewaysWait ? [] : (pendingConstraints ?? []).map(warnOfWaitingWrites);
-    if (!rebuild) return warnings;
-
-    const text = `${name} is ${describeRebuild(rebuild)}`;
-    const holdsBackWrites = pendingConstraints !== undefined;
-    if (doGatewaysWait || holdsBackWrites) return [ok(text), ...warnings];
-    return warning(
-      `${text}; until then, its older version lets writes break a new unique key or reference`,
-      'if there is such a constraint, admit clients only after employee-gateway release has ended',
-    );
+    return rebuild ? [ok(`${name} is ${describeRebuild(rebuild)}`), ...warnings] : warnings;
   });
 }
 

@@ -47,8 +47,7 @@ export async function expelFromShard(steps: NodeSteps, shard: Shard, expulsion: 
 }
 
 /**
- * Has the leader delete a member, and repeats that until no node lists the member. A leader of version 0.5 does not wait for the
- * deletion to be replicated, so after a failover the next leader can still list the member. `uuid` is undefined for a node that has
+ * Has the leader delete a member, and repeats that until no node lists the member. `uuid` is undefined for a node that has
  * never joined, and then there is nothing to delete.
  */
 async function unregister(

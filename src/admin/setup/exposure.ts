@@ -28,7 +28,7 @@ export const openProxyWarning =
 export const namesExposure = ({ paths, staff }: Exposure): boolean => paths.length > 0 || staff.length > 0;
 
 /**
- * Applies the values of `--expose` and `--staff`. Undefined stands for a proxy from before version 0.8.0, which forwards all paths
+ * Applies the values of `--expose` and `--staff`. Undefined stands for an existing proxy without a list of paths, which forwards all paths
  * until one of the options is given.
  * @throws ConfigError
  */

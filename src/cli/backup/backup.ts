@@ -80,7 +80,7 @@ async function printDeclaration(workspace: BackupWorkspace): Promise<number> {
   const contents = firstShard === undefined ? undefined : await openShard(firstShard, workspace);
   if (contents?.declaration === undefined)
     throw new OperatorError(`${workspace.folder} has no declaration`, [
-      'nodes store it since version 0.5.0. Take the config.yaml of that time from version control',
+      'take the config.yaml of that time from version control',
     ]);
 
   workspace.terminal.say(formatDeclaration(contents.declaration, contents.access));

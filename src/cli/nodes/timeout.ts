@@ -4,7 +4,7 @@ import type { OptionDefinitions } from '../command.js';
 
 /**
  * `transfer` and `expel` wait only for elections and connections, and `release` for a usual restart of a node.
- * `wait` must outlast the start of an older node, which does not show its progress.
+ * `wait` must outlast the start of a node on Tarantool 2.6, which does not show its progress.
  */
 const defaultTimeoutSeconds = { transfer: 15, wait: 300, expel: 30, release: 60 } as const;
 

@@ -7,7 +7,7 @@ import {
   resolveSupportTypes,
   snakeCase,
 } from '../model/names.js';
-import { singularizeLegacy, hasDoubtfulSingular } from '../model/plurals.js';
+import { singularizeNaively, hasDoubtfulSingular } from '../model/plurals.js';
 import type { Space } from '../model/space.js';
 import { findPatternDoubt } from '../values/patterns.js';
 import { parseConditionalKeys } from './declared-conditional-keys.js';
@@ -141,18 +141,18 @@ function chooseSingulars(spaces: readonly Space[], declaration: DeclaredMap) {
 }
 
 /**
- * Returns the naive singular that version 0.3.0 derives, if the correct English singular conflicts with another space.
- * Otherwise returns null. This keeps declarations for that version valid.
+ * Returns the naive singular if the correct English singular conflicts with another space.
+ * Otherwise returns null.
  *
  * For example, the space `movies` would get the type `Movie` and the input `MovieOrder`. If there is also a space
- * `movie_orders`, its row type is `MovieOrder` too. So a row of `movies` is then called `Movy`, as in version 0.3.0.
+ * `movie_orders`, its row type is `MovieOrder` too. So a row of `movies` is then called `Movy`.
  */
 function findFallbackSingular(space: Space, entry: DeclaredMap, spaces: readonly Space[]): string | null {
   const { name, names } = space;
   const hasDefaultNaming = ['singular', 'plural', 'existing'].every((key) => entry[key] === undefined);
   if (!hasDefaultNaming || name !== snakeCase(name)) return null;
 
-  const naiveSingular = singularizeLegacy(name);
+  const naiveSingular = singularizeNaively(name);
   if (naiveSingular === name || camelCase(naiveSingular) === names.one) return null;
 
   const otherSpaces = spaces.filter((other) => other !== space);

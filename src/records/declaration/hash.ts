@@ -44,7 +44,7 @@ function encode(value: unknown, digest: Digest): string {
 /** A key without a value is skipped. Tarantool 2.6 reads such a value as '' instead of null. */
 function isHashed(key: string, item: unknown, collection: unknown): boolean {
   if (item !== '') return item != null;
-  // In any other field, `default: ''` must keep the hash that it has in version 0.6.
+  // In any other field, `default: ''` is left out. Hashes are stored, so that cannot change.
   const { type, is_nullable: isNullable } = asObject(collection);
   return key === 'default' && (type === 'text' || isNullable === true);
 }
@@ -73,7 +73,7 @@ export function clearUnhashedKeys(space: unknown): object {
   return { ...entry, rows: null, label: null };
 }
 
-/** Returns the hash for the values of these keys in config.yaml. With only `spaces`, it is the hash of version 0.5.0. */
+/** Returns the hash for the values of these keys in config.yaml. Absent keys do not change it. */
 export function hashDeclaration(
   declaration: unknown,
   access?: unknown,

@@ -1,5 +1,5 @@
 /*
- * The hash of a declaration skips most empty strings, and cannot change: older nodes and gateways compute it too. The variant tells
+ * The hash of a declaration skips most empty strings, and cannot change: it is stored with each declaration. The variant tells
  * apart the declarations with one hash, by their empty defaults and operands. Calls name only the hash. A release also compares the
  * variant, where both sides report one. declaration/variant.lua must compute exactly the same value.
  */
@@ -35,7 +35,7 @@ export function computeVariant(declaration: unknown, declarationHash: string): s
   return `${declarationHash}-${hash('sha1', pathHashes.join('')).slice(0, suffixLength)}`;
 }
 
-/** Identifies a declaration. Versions before 0.8.0 report no variant. */
+/** Identifies a declaration. A stored release can lack its variant. */
 export interface DeclarationId {
   readonly hash: string;
   readonly variant?: string | undefined;

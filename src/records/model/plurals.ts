@@ -1,11 +1,11 @@
 /*
  * English singulars and plurals, by which the name of a space such as `employees` gives the GraphQL type `Employee`. Clients depend on
- * the derived names, so some imperfect results are kept for compatibility with version 0.3.0.
+ * the derived names, so some imperfect results are kept.
  */
 
 /**
  * Pairs of a plural ending and its singular; the first match is used. `^` marks the start of a word. A plural is deliberately
- * missing if version 0.3.0 already derives a valid English word from it: `leaves` stays `leave`, and does not become `leaf`.
+ * missing if the naive rules already derive a valid English word from it: `leaves` stays `leave`, and does not become `leaf`.
  * declaration/names.lua has the same list.
  */
 const endings = `
@@ -50,8 +50,8 @@ export function singularize(name: string): string {
   return name.replace(rule.plural, rule.singular);
 }
 
-/** Returns the singular by the simpler rules of version 0.3.0: `boxes` -> `box`, but `movies` -> `movy`. */
-export function singularizeLegacy(name: string): string {
+/** Returns the singular by naive rules: `boxes` -> `box`, but `movies` -> `movy`. */
+export function singularizeNaively(name: string): string {
   if (/[^aeiou]ies$/.test(name)) return name.replace(/ies$/, 'y');
   if (/(ss|x|ch|sh)es$/.test(name)) return name.replace(/es$/, '');
   return name.replace(/s$/, '');

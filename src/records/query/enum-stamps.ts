@@ -43,7 +43,7 @@ export const createEnumStamps = (key: RowSortKey, order: Order): readonly string
     [hashes.length - 1, hashes.at(-1), hashes[rank]].join('.'),
   );
 
-/** True if the enums of an order are those of the stamps, except for appended values. A cursor of version 0.8.0 has no stamps. */
+/** True if the enums of an order are those of the stamps, except for appended values. A cursor can have no stamps. */
 export function matchesEnumStamps(stamps: readonly string[], key: RowSortKey, order: Order): boolean {
   return listRankedValues(key, order).every(({ hashes, rank }, index) => {
     const stamp = stamps[index];

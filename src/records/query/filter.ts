@@ -16,7 +16,7 @@ import { hasIdType } from './filter-keys.js';
 /** The conditions on one field: operands by the name of their operator, such as `{ gt: 1, lt: 5 }`. */
 export type FieldConditions = Readonly<Record<string, StoredValue | readonly StoredValue[]>>;
 
-/** Gives a result to a walk in a tree that needs more than `levels`. Nodes of version 0.7 take it for `true`, and fail instead. */
+/** Gives a result to a walk in a tree that needs more than `levels`. */
 interface WalkLimit {
   readonly levels: number;
   readonly matches_beyond: boolean;
@@ -28,7 +28,7 @@ export interface RelationFilter {
   /** The foreign key: a field of the related row if `is_list`, otherwise of the filtered row. */
   readonly by: string;
   readonly is_list: boolean;
-  /** Follows the reference again and again, also through rows that do not match. Nodes before version 0.7 refuse this key. */
+  /** Follows the reference again and again, also through rows that do not match. */
   readonly is_recursive?: true | WalkLimit;
   readonly filter: RowFilter;
   /**
@@ -282,8 +282,7 @@ export function matchesNothing(filter: RowFilter): boolean {
 
 /**
  * True if a filter needs a "budget": a limit on the number of rows that the nodes examine. That is the case if the filter has a
- * `$` key, `ne`, or a range on a string or an id. All other filters may scan a whole space, because clients of version 0.3.0
- * rely on that.
+ * `$` key, `ne`, or a range on a string or an id. All other filters may scan a whole space.
  */
 export function needsBudget({ fields }: Space, filter: RowFilter): boolean {
   return Object.entries<FieldConditions>(filter).some(([key, { ne, gt, gte, lt, lte }]) => {

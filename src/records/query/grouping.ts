@@ -85,7 +85,7 @@ export const nameGroupKey = ({ field, period }: RowGroupKey): NamedGroupKey => (
   graphqlName: field.graphqlName + capitalize(period ?? ''),
 });
 
-/** These periods are newer than version 0.6.0, so their names also give way to the former names of fields. */
+/** The names of these periods also give way to the former names of fields. */
 const laterPeriods: ReadonlySet<Period> = new Set(['hour', 'week', 'quarter']);
 
 /** Returns all keys by which a space can be grouped: its fields, and then the periods of its dates and times. */

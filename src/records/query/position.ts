@@ -80,7 +80,7 @@ export interface CursorSeal {
   readonly secret: string | null;
 }
 
-/** The index of the stamp and of the signature in the first position, after its number, time and log. Older gateways ignore further items. */
+/** The index of the stamp and of the signature in the first position, after its number, time and log. */
 const stampIndex = 3;
 const signatureIndex = 4;
 
@@ -127,7 +127,7 @@ export function readsWholeLog(space: Space, cursor: string): boolean {
 
 const stampEntries = z.array(z.tuple([z.string(), z.array(z.string())]));
 
-/** Returns the stamp of the read rules in a cursor. Null if an older version has made it without a stamp. */
+/** Returns the stamp of the read rules in a cursor. Null for a cursor without a stamp. */
 export function decodeRuleStamp(cursor: string): RuleStamp | null {
   const [, firstPosition] = decodeList(cursor);
   const entries = stampEntries.safeParse(Array.isArray(firstPosition) ? firstPosition[stampIndex] : null);

@@ -75,7 +75,7 @@ export interface TaskCompletion {
   /** Set if the write completes only some rows of a task with `each`. Counts the writes of the attempt. */
   readonly batch?: number;
   readonly progress?: TaskProgress;
-  /** If set, the leader leaves out each row that a rule refuses, and counts it as failed. An older leader refuses the whole write. */
+  /** If set, the leader leaves out each row that a rule refuses, and counts it as failed. */
   readonly batchRows?: readonly BatchRow[] | undefined;
   /** True if the task of one row of a tracked task has had nothing to do, so that the row does not count as done. */
   readonly isSkipped?: boolean;

@@ -37,8 +37,7 @@ export function normalizeWithoutTrimming(text: string): string {
 }
 
 /**
- * Lists the forms in which a string can have been stored by writers that do not normalize: other programs, and version
- * 0.3.
+ * Lists the forms in which a string can have been stored by writers that do not normalize, such as other programs.
  */
 export function listStoredTextForms(text: string): readonly string[] {
   const normal = normalizeText(text);

@@ -10,7 +10,7 @@ local fio = require('fio')
 local log = require('log')
 
 local memory_limit = {
-    -- The key by which a node broadcasts its memtx.memory, from version 0.8 on.
+    -- The key by which a node broadcasts its memtx.memory.
     KEY = 'replicaset.memory_limit',
 }
 

@@ -150,7 +150,7 @@ end
 ---@field correction number
 ---@field is_in_doubt boolean
 ---@field last_step {seconds: number, age: number}?
----@field stable_seconds number? How long the clock has had at most small further steps. Version 0.7.0 does not report it.
+---@field stable_seconds number? How long the clock has had at most small further steps. Nil without `last_step`.
 
 ---@return ClockReport
 function trusted_clock.report()

@@ -30,14 +30,13 @@ local TICK = 0.005
 
 local election = {}
 
--- Called by the peers, as election.vote and so on. These names, and the fields of requests and replies, are those of
--- version 0.1.0, whose nodes can be in the same replica set.
+-- Called by the peers, as election.vote and so on.
 local API = {
     vote = candidate.on_vote_request,
     heartbeat = follower.on_heartbeat,
     join_log = leader.on_join_request,
     resign = follower.on_resignation,
-    -- Called by the founder of a replica set, and by nodes of version 0.1.0 that have no data.
+    -- Called by the founder of a replica set.
     state = function()
         return {term = state.term, leader = state.leader, has_started = state.configuration ~= nil}
     end,

@@ -32,7 +32,7 @@ export async function openArchive(folder: string, nodes: NodeSteps): Promise<Arc
 /** The folder of an archive can be a volume that others may read, so the folders with data are private themselves. */
 const createWorkRoot = (folder: string) => mkdir(getWorkRoot(folder), { recursive: true, mode: 0o700 });
 
-/** The id begins with the date, so that a listing of copies has the newest last. Archives of version 0.6.0 get theirs here. */
+/** The id begins with the date, so that a listing of copies has the newest last. An existing archive can lack its id. */
 async function ensureId(folder: string): Promise<void> {
   const path = join(folder, 'archive.id');
   if (!existsSync(path))

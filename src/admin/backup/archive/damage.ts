@@ -44,7 +44,7 @@ async function checkFile(path: string, checksum: string): Promise<string | null>
   }
 }
 
-/** Version 0.6.0 copied damaged blocks into segments, whose own checksums then match. */
+/** A segment can have a block that was damaged before it was copied. The checksum of that segment then matches. */
 async function checkBlocks(path: string): Promise<string | null> {
   const segment = await readFile(path);
   return scanBlocks(segment).end === segment.length ? null : `${path} is damaged`;

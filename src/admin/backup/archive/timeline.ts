@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { toMilliseconds } from './moment.js';
 
 /*
- * Finds a time in a log whose clock has stepped. A log has such steps if nodes of version 0.6.0 wrote it, or if most clocks were wrong.
+ * Finds a time in a log whose clock has stepped. A log has such steps if its nodes did not compare their clocks, or if most clocks were wrong.
  * Times are microseconds since 1970.
  */
 

@@ -8,7 +8,7 @@ local stored = require('records.releases.stored')
 local declarations = {}
 
 ---@class KeptDeclaration: ParseResult
----@field variant string? The variant that was parsed. Nil if a leader before version 0.8.0 has stored the declaration.
+---@field variant string? The variant that was parsed. Nil if the declaration is stored without one.
 
 --- The declaration of config.yaml.
 ---@type KeptDeclaration

@@ -1,5 +1,5 @@
 -- The format and the indexes that this project gives its own spaces, and how such a space conflicts with its declaration.
--- An index is {name, numbers, is_primary, is_unique}. The names are those that older versions look for.
+-- An index is {name, numbers, is_primary, is_unique}. The names are stored, and so cannot change.
 local formats = require('records.catalog.formats')
 local indexes = require('records.catalog.indexes')
 local problems = require('records.declaration.problems')

@@ -28,7 +28,7 @@ local stored = require('records.releases.stored')
 local spaces = {
     -- {name -> space} of config.yaml, as declaration/declared_space.lua describes them.
     parsed = {},
-    -- The only space of version 0.2.
+    -- The space whose name the stored fingerprints of writes leave out: write/fingerprints.lua.
     FIRST = 'employees',
     parse = declarations.parse,
 }

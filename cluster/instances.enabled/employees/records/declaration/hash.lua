@@ -45,7 +45,7 @@ local function is_hashed(key, item, collection)
     if item ~= '' then
         return item ~= nil
     end
-    -- In any other field, `default: ''` must keep the hash that it has in version 0.6.
+    -- In any other field, `default: ''` is left out. Hashes are stored, so that cannot change.
     return key == 'default' and (collection.type == 'text' or collection.is_nullable == true)
 end
 
@@ -103,7 +103,7 @@ local function encode_spaces(declaration, pause)
     return join(pair_hashes)
 end
 
--- Returns the hash for the values of `spaces`, `access` and `removed_spaces`. With only `spaces`, it is the hash of version 0.5.0.
+-- Returns the hash for the values of `spaces`, `access` and `removed_spaces`. Absent keys do not change it.
 ---@param declaration table
 ---@param access any
 ---@param removed_spaces any

@@ -62,8 +62,8 @@ local function contains_erased_row(space, list, erased_until)
     return false
 end
 
--- True if the rows of a stored reply include an erased row. An outcome of version 0.5 does not say which space each row is from, so
--- its rows are matched by id alone.
+-- True if the rows of a stored reply include an erased row. If an outcome does not say which space each row is from, its
+-- rows are matched by id alone.
 local function has_erased_row(space, outcome, rows, erased_until)
     local row_spaces = outcomes.row_spaces(outcome)
     if row_spaces ~= nil then

@@ -11,7 +11,7 @@ local target = {
 }
 
 -- The keys of an entry that make Tarantool check or store rows. The copy gets the other keys at the swap: Tarantool's `default` would
--- change values, and with those of this project it would pass for its source, also on an older node.
+-- change values, and with those of this project it would pass for its source.
 local STORAGE_KEYS = {'name', 'type', 'is_nullable', 'nullable_action', 'collation', 'constraint', 'compression', 'scale'}
 
 --- Returns the format of the rebuilt space. Checked fields (catalog/formats.lua) get their real types.

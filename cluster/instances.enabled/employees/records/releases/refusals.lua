@@ -14,8 +14,8 @@ local refusals = {}
 ---@field polled_at number
 
 local MESSAGE = 'A release has replaced the rules or permissions that this gateway has. Put the released files on its host'
--- Gateways of version 0.10.0 do not know `is_replaced`. They must not take the refusal of a write as final, because an earlier attempt
--- can have been applied. But they would repeat a read of the change log for good, even after they have loaded the new file.
+-- For a gateway that ignores `is_replaced`, the status and the code matter. It must not take the refusal of a write as final, because an
+-- earlier attempt can have been applied. But it would repeat a read of the change log for good, even with the new file.
 local READ_REFUSAL = {status = 'rejected', code = 'NOT_AVAILABLE', is_replaced = true, message = MESSAGE}
 local WRITE_REFUSAL = {status = 'not_applied', code = 'TRY_AGAIN', is_replaced = true, message = MESSAGE}
 local UNDECIDED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'The nodes are returning to an earlier declaration'}

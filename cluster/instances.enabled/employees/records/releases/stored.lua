@@ -131,7 +131,7 @@ end
 function stored.add_own()
     local existing = stored.find_entry(own_file.hash)
     if existing ~= nil then
-        -- A leader before version 0.8.0 has stored no variant.
+        -- A declaration can be stored without its variant.
         local stored_variant = existing.variant or variant.compute(stored.read(existing.hash), existing.hash)
         if stored_variant ~= own_file.variant then
             update_variant(stored_variant)

@@ -133,7 +133,7 @@ local function plan_erasure(space, field, add_step)
         end
         add_step({stage = agreement.ALL_AGREE, work = 'erase', text = text, run = function() erase_field(space, field) end})
     elseif entry.is_removed and not entry.has_no_copies then
-        -- Copies can remain if a leader of version 0.5 has erased the field, or if the field was a namesake that once had values.
+        -- Copies can remain if the field was erased without them, or if the field was a namesake that once had values.
         add_step({
             stage = agreement.ALL_AGREE,
             text = ('clear the removed field %d in the change log and in stored results'):format(field.number),

@@ -56,7 +56,7 @@ local function erase_in_outcome(space, column, outcome, options)
 
     local row_spaces = outcomes.row_spaces(outcome)
     if row_spaces == nil then
-        -- An outcome of version 0.5 does not say which space each row is from, so only the whole result can be erased. That is not
+        -- This outcome does not say which space each row is from, so only the whole result can be erased. That is not
         -- done if the field lost its values long ago. The outcome is then almost certainly newer than that, so what looks like a
         -- value of the field is some other value.
         if options.is_recent and can_have_value(reply.rows, column, #space.fields) then

@@ -51,7 +51,7 @@ local function erase_in_outcome(space, outcome)
     end
     local row_spaces = outcomes.row_spaces(outcome)
     local is_about_space = includes_space(row_spaces, space.name)
-    -- A transaction of version 0.5 does not say which space each row is from.
+    -- The outcome of a transaction does not always say which space each row is from.
     local has_unknown_rows = row_spaces == nil and reply.rows ~= nil and #reply.rows > 0
     if quoted_rows.include_space(reply, space) or has_unknown_rows or (is_about_space and reply.rows ~= nil) then
         outcomes.replace_reply(outcome, {status = 'rejected', code = 'RESULT_ERASED'})

@@ -228,7 +228,7 @@ local function order_unique_with_sort_index(space, fields)
     end
 end
 
--- A unique index would go on rejecting texts that differ only in case. Other indexes stay: older versions and running reads use them.
+-- A unique index would go on rejecting texts that differ only in case. Other indexes stay: older gateways and running reads use them.
 local function drop_outdated_constraints(existing, format)
     for _, handle in ipairs(indexes.handles(existing)) do
         for _, field in ipairs(layout.unique_fields_of(handle, format) or {}) do

@@ -212,7 +212,7 @@ end
 --- row. With `lists`: the reply has a list for each step, and this has the same for each list.
 ---@alias RowSpaces string|{rows: string[]}|{lists: RowSpaces[]}
 
--- The RowSpaces of an outcome. Nil if a version before 0.6 has stored it for a transaction, or for vinyl.
+-- The RowSpaces of an outcome. Nil if it is stored without them, as that of a transaction or of vinyl can be.
 function outcomes.row_spaces(row)
     if row[7] ~= nil then
         return row[7]
@@ -387,7 +387,7 @@ local function expired(requests)
         if age == nil or row.applied_at >= newest or #keys >= sweeper.BATCH then
             break
         end
-        -- Seconds from the write to its deadline. Clamped, because older versions took the two times from different clocks.
+        -- Seconds from the write to its deadline. Clamped, because the two stored times can be from different clocks.
         local time_left = (tonumber(row.deadline) - tonumber(row.applied_at)) / 1000
         time_left = math.max(0, math.min(time_left, LONGEST_DEADLINE))
         if age < math.max(settings.ttl, time_left) and not (is_over_limit and age >= time_left + GRACE) then

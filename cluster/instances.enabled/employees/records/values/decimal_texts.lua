@@ -1,7 +1,7 @@
 -- Prints decimals alike on all versions of Tarantool. From 3.5 on, tostring() gives 2E-7 for 0.0000002, and 1E+2 for a trimmed 100.
 local decimal_texts = {}
 
--- A decimal with a larger scale keeps its exponent, as in src/tarantool/msgpack-extensions.ts. No earlier version has such a decimal.
+-- A decimal with a larger scale keeps its exponent, as in src/tarantool/msgpack-extensions.ts.
 local MAX_PLAIN_SCALE = 38
 
 --- Returns a decimal with all its digits, and without an exponent.

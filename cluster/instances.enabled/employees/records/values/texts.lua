@@ -1,5 +1,5 @@
 -- Normalizes texts for storage: Unicode NFC, \n as the line break, no leading or trailing spaces. The gateway has the same
--- rules (src/records/values/texts.ts). Other programs and older versions can have stored other forms, which compare as equal.
+-- rules (src/records/values/texts.ts). Stored rows can have other forms, which compare as equal.
 local data = require('records.values.unicode')
 local utf8 = require('utf8')
 local yield_points = require('records.values.yield_points')

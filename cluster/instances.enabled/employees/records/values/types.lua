@@ -116,7 +116,7 @@ types.string = {
     end,
     forms = function(value)
         local forms, normal = texts.forms(value)
-        -- Version 0.3 did not trim texts.
+        -- A stored text can be untrimmed.
         table.insert(forms, normal .. ' ')
         table.insert(forms, ' ' .. normal)
         return forms
