@@ -200,9 +200,20 @@ export class ImportCheck {
   #assertAsPreviewed(): void {
     const { previewed } = this.#context.options;
     if (previewed === undefined || previewed.digest === this.changes.digest) return;
-    const message =
-      'Rows of this file were changed, added or removed since the preview: check the file again';
-    throw new UnreadableFileError([{ line: null, column: null, message }]);
+
+    const advice = 'since the preview: check the file again';
+    const problems: FileProblem[] = [];
+    for (const { line, fate } of this.changes.findOutdatedLines(previewed)) {
+      problems.push({ line, column: null, message: `The row of this line was ${fate} ${advice}` });
+      if (problems.length === maxPreviewRows) break;
+    }
+    if (problems.length === 0)
+      problems.push({
+        line: null,
+        column: null,
+        message: `Rows of this file were changed, added or removed ${advice}`,
+      });
+    throw new UnreadableFileError(problems);
   }
 
   async #findTargets(rows: readonly FileRow[]): Promise<BatchComparison> {

@@ -15,6 +15,9 @@ import type { ImportPlan } from './plan.js';
 
 /** Proxies limit a request line to 8 kB. */
 const maxTokenLength = 4_000;
+/** So many checksums take about half of a token. */
+const maxChecksums = 250;
+const checksumLength = 4;
 
 const previewedChangesSchema = z.object({
   digest: z.string(),
@@ -22,13 +25,26 @@ const previewedChangesSchema = z.object({
   fieldLists: z.array(z.array(z.string())).default([]),
   /** For each line that has a stored row, an index of `fieldLists`. */
   byLine: z.array(z.number().nullable()).default([]),
+  /** The first lines that change a row, each with a checksum of its old and new values. They only serve to name a line in a refusal. */
+  checksums: z.array(z.tuple([z.number(), z.string()])).default([]),
+  /** True if the lists are empty for lack of room. */
+  lacksLists: z.boolean().default(false),
 });
 
 /** The content of a token. */
 export type PreviewedChanges = z.output<typeof previewedChangesSchema>;
 
+/** A line of the file, and what has happened to its stored row since the preview. */
+export interface OutdatedLine {
+  readonly line: number;
+  readonly fate: 'added' | 'changed' | 'removed';
+}
+
 const encodeToken = (changes: Partial<PreviewedChanges>): string =>
   deflateRawSync(JSON.stringify(changes)).toString('base64url');
+
+const computeChecksum = (text: string): string =>
+  createHash('sha256').update(text).digest('base64url').slice(0, checksumLength);
 
 /** @throws BadInputError */
 export function parsePreviewToken(token: string): PreviewedChanges {
@@ -65,6 +81,7 @@ export class PlannedChanges {
   readonly #listIndexes = new Map<string, number>();
   /** For each line that has a stored row, an index of `#fieldLists`. */
   readonly #byLine: number[] = [];
+  readonly #checksumsByLine = new Map<number, string>();
   readonly #hash = createHash('sha256');
 
   constructor(plan: ImportPlan) {
@@ -85,7 +102,10 @@ export class PlannedChanges {
     this.#byLine[row.line] = listIndex;
 
     const replacements = fields.map((field) => [readVisibleValue(target, field), row.values[field.index]]);
-    this.#hash.update(JSON.stringify([row.line, key, replacements]));
+    const description = JSON.stringify([row.line, key, replacements]);
+    this.#hash.update(description);
+    if (fields.length > 0 && this.#checksumsByLine.size < maxChecksums)
+      this.#checksumsByLine.set(row.line, computeChecksum(description));
     return fields;
   }
 
@@ -94,11 +114,46 @@ export class PlannedChanges {
     return this.#fieldLists[this.#byLine[line] ?? -1];
   }
 
+  /** Yields the lines whose stored rows are not as a preview has found them, as far as its token tells. */
+  *findOutdatedLines({
+    fieldLists,
+    byLine,
+    checksums,
+    lacksLists,
+  }: PreviewedChanges): Iterable<OutdatedLine> {
+    const shownChecksums = new Map(checksums);
+    if (lacksLists) {
+      for (const [line, checksum] of shownChecksums)
+        if (this.#hasOtherChecksum(line, checksum)) yield { line, fate: 'changed' };
+      return;
+    }
+
+    const lineCount = Math.max(byLine.length, this.#byLine.length);
+    for (let line = 1; line < lineCount; line++) {
+      const shownNames = fieldLists[byLine[line] ?? -1];
+      const names = this.findChangedFields(line)?.map(({ graphqlName }) => graphqlName);
+      if (shownNames === undefined && names !== undefined) yield { line, fate: 'added' };
+      else if (shownNames !== undefined && names === undefined) yield { line, fate: 'removed' };
+      else if (shownNames?.join() !== names?.join() || this.#hasOtherChecksum(line, shownChecksums.get(line)))
+        yield { line, fate: 'changed' };
+    }
+  }
+
+  #hasOtherChecksum(line: number, shown: string | undefined): boolean {
+    const checksum = this.#checksumsByLine.get(line);
+    return shown !== undefined && checksum !== undefined && checksum !== shown;
+  }
+
   /** If the differences do not fit into the token, an import with it is refused after any change of them. */
   toToken(): string {
     const { digest } = this;
     const fieldLists = this.#fieldLists.map((fields) => fields.map(({ graphqlName }) => graphqlName));
-    const token = encodeToken({ digest, fieldLists, byLine: this.#byLine });
-    return token.length <= maxTokenLength ? token : encodeToken({ digest });
+    const checksums = [...this.#checksumsByLine];
+    const lists = { fieldLists, byLine: this.#byLine };
+    for (const details of [{ ...lists, checksums }, lists]) {
+      const token = encodeToken({ digest, ...details });
+      if (token.length <= maxTokenLength) return token;
+    }
+    return encodeToken({ digest, checksums, lacksLists: true });
   }
 }

@@ -110,9 +110,9 @@ test.each(['', '&skip-invalid'])(
 );
 
 test.each([
-  ['changed the same value', (id: number) => `updateDish(input: { id: ${id}, price: 12 })`],
-  ['removed an unchanged row', (id: number) => `removeDish(input: { id: ${id + 1} })`],
-])('an import is refused if a colleague has %s since its preview', async (_name, toMutation) => {
+  ['changed the same value', 2, 'changed', (id: number) => `updateDish(input: { id: ${id}, price: 12 })`],
+  ['removed an unchanged row', 3, 'removed', (id: number) => `removeDish(input: { id: ${id + 1} })`],
+])('an import is refused if a colleague has %s since its preview', async (_name, line, fate, toMutation) => {
   const { ids, file } = await addDishes();
   const path = await preview('dishes.csv?upsert', file);
   await mutate(toMutation(ids[0]));
@@ -121,7 +121,7 @@ test.each([
   const result = await upload(ann, `${path}&skip-invalid`, file);
   expect(result).toMatchObject({
     status: 422,
-    problems: [{ message: expect.stringContaining('since the preview') }],
+    problems: [{ line, message: expect.stringContaining(`${fate} since the preview`) }],
   });
   expect(await readDishes(ids)).toEqual(stored);
 });
@@ -139,7 +139,7 @@ test('a preview with more differences than its token can list still protects the
   );
   const file = csvOf(header, rowCount, (id) => `${id},${id === 1 ? '0,0,0,0,0,0' : drawBits(id).join()}`);
   const path = await preview('stocks.csv?upsert', file);
-  expect(path.length).toBeLessThan(200);
+  expect(path.length).toBeLessThan(2_500);
 
   await mutate('updateStock(input: { id: 1, a: 5 })');
   expect(await upload(ann, path, file)).toMatchObject({ outcome: 'refused' });

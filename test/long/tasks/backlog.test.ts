@@ -53,6 +53,7 @@ const waitUntilIdle = () =>
 const readShare = async () =>
   Number(await lua(`return require('records.tasks.backlogs').get_share('onUser', 'users')`));
 const countFailed = () => lua(`return box.space['records.task_kinds']:get('onUser').failed`);
+const isTrimmed = () => lua(`return box.space['records.changes']:len() <= ${maxLogRows}`);
 const countUsers = async () => Number(await lua('return box.space.users:len()'));
 const addUser = (fields = '') =>
   gateway.ask(`mutation { addUser(input: { id: ${++lastId} ${fields} }) { bookmark } }`);
@@ -175,6 +176,5 @@ test('an import waits for a gateway, and not for a task that was removed', async
   gateway = await startGateway(cluster());
   await expect(addUser()).resolves.toBeDefined();
   expect(await importing).toMatchObject({ code: 0 });
-  const isTrimmed = () => lua(`return box.space['records.changes']:len() <= ${maxLogRows}`);
   await waitFor('the log has given up the backlog', isTrimmed, patience);
 }, 90_000);

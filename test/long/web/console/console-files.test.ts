@@ -124,7 +124,7 @@ test('an import asks what is ambiguous, lists errors by line and column, and upd
   await savePicture(page, 'checked');
   // The preview has shown this row as unchanged.
   await caller.post('mutation { updateTool(input: { id: 3, price: "222" }) { bookmark } }');
-  await press(page, 'Import 3 rows');
+  await press(page, 'Import 2 rows');
   await untilText(page, 'Imported 3 rows: 1 added, 1 updated, 1 unchanged, 1 skipped');
   expect(await stored('tools.csv?columns=title,price,due')).toMatch(
     /\nLamp,13.5,2025-04-03\r\n.*\r\n.*\r\nStühle,40,\r\n$/,

@@ -93,10 +93,12 @@ function ImportButtons({ session, proposedKey, onDismiss, onImported }: Props) {
     if (hasFailed) return { label: 'Check again', run: session.check };
 
     // The valid rows include the `unchanged` rows, whose values are already stored.
-    const changesRows = validRowCount > (summary?.unchanged ?? 0);
+    const writtenRowCount = validRowCount - (summary?.unchanged ?? 0);
+    const changesRows = writtenRowCount > 0;
     const isBlockedByProblems = problems.length > 0 && !skipsInvalid;
     return {
-      label: canOfferImport ? `Import ${formatCountWithNoun(validRowCount, 'row')}` : 'Import',
+      label:
+        canOfferImport && changesRows ? `Import ${formatCountWithNoun(writtenRowCount, 'row')}` : 'Import',
       run: changesRows && !isBlockedByProblems ? importRows : null,
     };
   }
