@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { formatFailure } from '../../import-export/failure.js';
-import type { FileJob } from '../../import-export/file-job.js';
 import { formatId } from '../../records/model/ids.js';
 import { readFormerValue } from '../../records/model/logged-values.js';
 import { fitsDeclaredType, Row } from '../../records/model/row.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
 import type { HistoryCursor, HistoryFilter } from '../../records/query/history.js';
 import type { ChainLink, HistoryPage, VisiblePastChange } from '../../records/store/changes/history.js';
+import type { Store } from '../../records/store/store.js';
 
 /* Reads the change log of a space and compares logged rows, for the commands `history`, `undo` and `erase`. */
 
@@ -18,14 +18,18 @@ export interface ChangeSelection {
   readonly transaction?: string | undefined;
 }
 
+export interface HistorySource {
+  /** Provides a store with a fresh deadline for each page. */
+  beginBatch(): Promise<Pick<Store, 'history'>>;
+}
+
 const pageSize = 500;
 
 /**
- * Reads up to `limit` selected changes, the newest first. `reach` tells how far back the log goes. `source.beginBatch` provides a store
- * with a fresh deadline for each page. Rejects like `Store.history`.
+ * Reads up to `limit` selected changes, the newest first. `reach` tells how far back the log goes. Rejects like `Store.history`.
  */
 export async function readChanges(
-  source: Pick<FileJob, 'beginBatch'>,
+  source: HistorySource,
   { space, filter, kind, transaction }: ChangeSelection,
   limit = Infinity,
 ): Promise<Omit<HistoryPage, 'next'>> {

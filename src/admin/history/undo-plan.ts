@@ -5,7 +5,13 @@ import { parseTransactionTime } from '../../records/protocol/changes.js';
 import type { VisiblePastChange } from '../../records/store/changes/history.js';
 import { findReusedIdConflicts, type ReusedIdConflict, type RowLog } from './reused-ids.js';
 import type { RowChanges } from './reversals.js';
-import { isUndo, readChanges, ignoreMissingLog, type ChangeSelection } from './selection.js';
+import {
+  isUndo,
+  readChanges,
+  ignoreMissingLog,
+  type ChangeSelection,
+  type HistorySource,
+} from './selection.js';
 import { findTaskTransactions } from './task-writes.js';
 import { UndoScope } from './undo-scope.js';
 
@@ -163,7 +169,7 @@ function groupByRowId(
 }
 
 /** Reads all changes of a selection. Rejects with OperatorError if there are more than `maxChanges`. */
-async function readAllChanges(source: FileJob, selection: ChangeSelection) {
+export async function readAllChanges(source: HistorySource, selection: ChangeSelection) {
   const log = await readChanges(source, selection, maxChanges + 1);
   if (log.changes.length <= maxChanges) return log;
   throw new OperatorError(`${selection.space.name} has more than ${maxChanges} changes since then`, [

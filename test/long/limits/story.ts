@@ -108,7 +108,7 @@ export interface DeclarationStory extends StatedLimit {
   readonly refusal: RegExp;
 }
 
-/** A limit without a story. */
+/** A limit that has its own tests in place of a story. */
 export interface Exemption {
   readonly stated: string;
   /** Default: all numbers of the row. */
@@ -116,9 +116,13 @@ export interface Exemption {
   /** Its name in LIMIT_EXCEEDED. */
   readonly limit?: string;
   readonly reason: string;
-  /** The file below `test/`, and a part of the name of the test. */
-  readonly test?: readonly [file: string, name: string];
+  readonly test?: TestPointer;
+  /** The tests of the other side of the limit, or of the other numbers of its row. */
+  readonly otherTests?: readonly TestPointer[];
 }
+
+/** The file below `test/`, and a part of the name of the test. */
+type TestPointer = readonly [file: string, name: string];
 
 export const graphql = (query: string, variables?: object): Request => ({
   body: JSON.stringify({ query, variables }),

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import type { RowChanges } from '../../../src/admin/history/reversals.js';
 import { readLoggedValue } from '../../../src/admin/history/selection.js';
+import { fitsOneBatch, splitIntoBatches } from '../../../src/admin/history/undo-batches.js';
 import { groupReversals } from '../../../src/admin/history/undo-groups.js';
+import { readAllChanges } from '../../../src/admin/history/undo-plan.js';
 import { UndoScope } from '../../../src/admin/history/undo-scope.js';
 import { Row } from '../../../src/records/model/row.js';
 import { findSpace } from '../../../src/records/model/space.js';
@@ -108,4 +110,36 @@ test('transactions with a common row are one group, even if that row needs no wr
   const scope = planUndoOfAnn(['A ann B', 'A ann B ann2 A', 'A ann2 B', 'A ann3 B']);
   const groups = groupReversals(scope.listReversals(), scope.listLinkedTransactions());
   expect(groups.map((group) => group.map(({ last }) => last.id))).toEqual([['3'], ['2', '0']]);
+});
+
+test.each([
+  { rows: 1_000, bytes: 2_097, parts: [1_000] },
+  { rows: 3_001, bytes: 1, parts: [1_000, 1_000, 1_000, 1] },
+  { rows: 5, bytes: 2 ** 20, parts: [2, 2, 1] },
+])(
+  'a transaction of $rows rows with $bytes bytes is reverted in the parts $parts',
+  ({ rows, bytes, parts }) => {
+    const small = planUndoOfAnn(Array.from({ length: rows }, () => 'A ann B')).listReversals();
+    const reversals = small.map((reversal) => ({ ...reversal, first: { ...reversal.first, bytes } }));
+    expect(fitsOneBatch(reversals)).toBe(parts.length === 1);
+    expect(Array.from(splitIntoBatches(reversals), ({ length }) => length)).toEqual(parts);
+  },
+);
+
+test('undo reads a million changes of a space, and stops there', async () => {
+  const changes = Array.from({ length: 500 }, () => parseStory('A ann B', 1).changes).flat();
+  let readCount = 0;
+  function readLogOf(changeCount: number) {
+    readCount = 0;
+    async function history() {
+      readCount += changes.length;
+      const next = readCount < changeCount ? new Map<string, number>() : null;
+      return { changes, next, reach: { at: new Date(0), hasAllEntries: true }, chainLinks: [] };
+    }
+    return readAllChanges({ beginBatch: async () => ({ history }) }, { space: employees, filter: {} });
+  }
+
+  expect((await readLogOf(1e6)).changes.length).toBe(1e6);
+  await expect(readLogOf(1e9)).rejects.toThrow('employees has more than 1000000 changes');
+  expect(readCount).toBe(1e6 + 500);
 });

@@ -19,6 +19,22 @@ test.each([
   expect(start).not.toHaveBeenCalled();
 });
 
+test.each([
+  { limit: 'examinedRows', max: 10_000_000 },
+  { limit: 'returnedRows', max: 200_000 },
+])('a task can have $max $limit, and not ten times as many', async ({ limit, max }) => {
+  async function read(rowCount: number) {
+    const budget = new ReadBudget({ root: 'Task', name: 'report' });
+    return budget.run(2_001, async () => {
+      if (limit === 'returnedRows') return Array.from({ length: rowCount });
+      budget.addExamined(rowCount);
+      return [];
+    });
+  }
+  await expect(read(max)).resolves.toBeDefined();
+  await expect(read(10 * max)).rejects.toMatchObject({ extensions: { limit, max } });
+});
+
 test('reads that find nothing are limited too', async () => {
   const budget = new ReadBudget({ root: 'Query', name: 'report' });
   const findNothing = () => budget.run(10, async () => []);
