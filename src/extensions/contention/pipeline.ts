@@ -4,6 +4,7 @@ import type { Space } from '../../records/model/space.js';
 import { haveCommonField, type FieldSet } from '../../records/query/field-use.js';
 import {
   ReadsChangedError,
+  TurnTakenError,
   type PredictedRow,
   type PredictedValues,
   type Read,
@@ -135,14 +136,17 @@ export class PipelineRun {
       if (isSuitable) pipeline.noteRun(operation, this.#rateSuccess());
       return result;
     } catch (error) {
-      if (isSuitable && error instanceof ReadsChangedError) pipeline.noteRun(operation, 'harmful');
+      // A handover to another gateway refuses the whole pipeline, but is rare enough.
+      const isWasted = error instanceof ReadsChangedError && !(error instanceof TurnTakenError);
+      if (isSuitable && isWasted) pipeline.noteRun(operation, 'harmful');
       throw error;
     }
   }
 
   async #shareValues<T>({ predict }: RunEffects, send: () => Promise<T>): Promise<T> {
     const { pipeline, clock, reads } = this.#options;
-    const commit = pipeline.sentValues.add(predict === undefined ? [] : reads.flatMap(predict));
+    const rows = predict === undefined ? [] : reads.flatMap(predict);
+    const commit = pipeline.sentValues.add(rows.some(({ expectsRefusal }) => expectsRefusal) ? [] : rows);
     try {
       const result = await send();
       commit.neededUntil = clock.now();

@@ -7,6 +7,7 @@ import type { Space } from '../../records/model/space.js';
 import {
   toReadRowsKey,
   ReadsChangedError,
+  TurnTakenError,
   type Read,
   type ReadLog,
   type SeenRead,
@@ -57,6 +58,8 @@ const maxConflicts = 100;
 const maxPipelinedRuns = 3;
 /** The limit for the random pause between two runs, which grows by 1 ms with each run. */
 const maxPauseMs = 20;
+/** At least two runs of a quick call fit into a shared turn of write/turns.lua. */
+const maxQuickRunMs = 50;
 /** A delayed call does not commit this close to its deadline, so that it ends with CONFLICT, and not with an unknown outcome. */
 const deadlineReserveMs = 50;
 
@@ -292,30 +295,35 @@ class SerializableCall<T> {
 
   #createLeaderTurn(run: Run, runMs: number): LeaderTurn | undefined {
     const { name, contention } = this.#options;
-    if (this.#turn.current === undefined) return undefined;
+    const turn = this.#turn.current;
+    if (turn === undefined) return undefined;
     // A pipelined call needs no turn on its further hot rows, but must respect the turns of other gateways there.
     const isClaimed = (key: string) =>
       this.#turn.covers(key) || (run.isPipelined && contention.turns.isContended(name, key));
+    const claims = listClaims(run, isClaimed);
     return {
       gatewayId: contention.gatewayId,
-      claims: listClaims(run, isClaimed),
+      claims,
+      isQuick: run.isPipelined || runMs <= maxQuickRunMs,
+      hasSuccessors: [...claims.keys()].some((key) => contention.turns.hasOthers(key, turn)),
       holdsRows: run.history.hasLostInTurn,
       durationMs: toLeaderTurnMs(runMs),
     };
   }
 
   /** Resolves to the next run, once the call has its turn for the changed read. Rejects if the call gives up. */
-  async #prepareRepetition(lost: Run, { read: changedRead }: ReadsChangedError): Promise<Run> {
+  async #prepareRepetition(lost: Run, refusal: ReadsChangedError): Promise<Run> {
+    const changedRead = refusal.read;
     const { runCount, conflictCount, hasLostInTurn, refusedReads } = lost.history;
     const changedKey = toReadRowsKey(changedRead);
-    const hadTurn = this.#turn.covers(changedKey);
+    const hasLostTurn = this.#turn.covers(changedKey) && !(refusal instanceof TurnTakenError);
     // Equal results mean that the leader has refused the commit because of a write that no majority has confirmed yet, which reads do
     // not show. That is no conflict: the call is only waiting for a slow leader, or for its successor.
     const isConflict = !haveSameResults(lost.reads, refusedReads);
     const history: History = {
       runCount: runCount + 1,
       conflictCount: conflictCount + Number(isConflict),
-      hasLostInTurn: hasLostInTurn || (hadTurn && !lost.isPipelined),
+      hasLostInTurn: hasLostInTurn || (hasLostTurn && !lost.isPipelined),
       refusedReads: lost.reads,
     };
 
@@ -326,7 +334,7 @@ class SerializableCall<T> {
     this.#reportConflict('repeated');
 
     // The other writer has not waited for this turn. A pause gives its write time to be confirmed.
-    if (hadTurn) await sleep(Math.random() * Math.min(runCount, maxPauseMs));
+    if (hasLostTurn) await sleep(Math.random() * Math.min(runCount, maxPauseMs));
     const isPipelined = history.runCount < maxPipelinedRuns && this.#canRepeatInPipeline(lost, changedRead);
     const claims = listClaims(lost, (key) => key === changedKey || this.#turn.covers(key));
     this.#turn.request({ claims, isGuess: false, isPipelined });

@@ -18,7 +18,7 @@ import {
 } from '../model/errors.js';
 import type { Space } from '../model/space.js';
 import { leaderMode } from '../query/read-mode.js';
-import { ReadsChangedError, createRowRead, toReadRowsKey } from '../query/read.js';
+import { ReadsChangedError, TurnTakenError, createRowRead, toReadRowsKey } from '../query/read.js';
 import {
   isComputed,
   getReads,
@@ -98,7 +98,7 @@ export function toWriteError(reply: Reply, write: RejectedWrite): Error {
   }
   if (rejection.code === 'TURN_TAKEN') {
     const contended = getReads(write).find(({ read }) => toReadRowsKey(read) === rejection.read);
-    if (contended !== undefined) return new ReadsChangedError(contended.read);
+    if (contended !== undefined) return new TurnTakenError(contended.read);
   }
   if (rejection.code === 'ID_TAKEN') {
     const step = write.steps[rejection.place ?? 0];

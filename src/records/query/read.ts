@@ -185,6 +185,8 @@ export interface PredictedRow {
   /** The result of `toRowKey`. */
   readonly key: string;
   readonly values: PredictedValues;
+  /** True if the leader will probably refuse these values. */
+  readonly expectsRefusal?: boolean;
 }
 
 /** A read that a write depends on now has another result. Nothing was applied, and the idempotency key is still unused. */
@@ -196,6 +198,9 @@ export class ReadsChangedError extends Error {
     this.read = read;
   }
 }
+
+/** Another gateway or a task has its turn on a read, so the commit was not even tried. */
+export class TurnTakenError extends ReadsChangedError {}
 
 /** Collects the reads on which a write depends. */
 export interface ReadLog {

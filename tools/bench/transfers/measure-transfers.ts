@@ -72,6 +72,8 @@ interface Bank {
   readonly sumBalances: () => Promise<number>;
 }
 
+const hasTwo = ({ target }: Measurement) => target.endsWith(twoServersSuffix);
+
 /** Resolves to the report. Rejects with LoadError if a transfer fails, or if the sum of the balances changes. */
 export async function measureTransfers(
   plan: ComparePlan,
@@ -94,7 +96,6 @@ export async function measureTransfers(
     const surplus = (await sumBalances()) - accountCount * firstBalance;
     if (surplus !== 0) throw new LoadError(`the balances of ${server.name} have changed by ${surplus}`);
   }
-  const hasTwo = ({ target }: Measurement) => target.endsWith(twoServersSuffix);
   return render([
     ...summarize(
       measurements.filter((each) => !hasTwo(each)),

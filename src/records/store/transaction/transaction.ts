@@ -32,6 +32,7 @@ import { testRow } from '../row-tests.js';
 import type { GrowingWrite, IdDrawer } from '../sharded/sharded-writes.js';
 import type { StoreServices } from '../store-services.js';
 import { DryRuns, type StepChooser } from './dry-runs.js';
+import { expectsRefusal } from './expected-refusals.js';
 import { isUpsertBySecondaryKey, PendingSteps } from './pending-steps.js';
 import { predictValues } from './predicted-values.js';
 import { ReadAhead } from './read-ahead.js';
@@ -219,7 +220,12 @@ export class StoreTransaction {
       if (indexes.some((index) => index < stepCount)) continue;
       const steps = indexes.map((index) => this.#pending.at(index));
       const values = predictValues(row, steps);
-      if (values.size > 0) predicted.push({ key: toRowKey(space, id), values });
+      if (values.size === 0) continue;
+      predicted.push({
+        key: toRowKey(space, id),
+        values,
+        expectsRefusal: expectsRefusal(space, row, values),
+      });
     }
     return predicted;
   }

@@ -4,6 +4,9 @@
 -- A commit that is refused because its reads have changed queues here, and gets its reply when its turn begins. Until that gateway
 -- commits again, commits of other gateways that would make the call run again are refused, and queue in the same way.
 --
+-- The quick calls of a gateway share one turn, as the threads of a cohort lock do. It grows by the claims of their commits, and goes on for
+-- as long as further calls follow, up to a limit. So the gateway works off its queue without conflicts, and then hands over.
+--
 -- If a call loses a claimed read in spite of its turn, the other writer has no turn, or finds the row in another way. The next turn of that
 -- call then holds the rows of all its reads. A write that would change their used fields is rolled back, and waits: write/turn_waits.lua.
 --
@@ -16,9 +19,15 @@ local turn_waits = require('records.write.turn_waits')
 
 local turns = {}
 
--- A gateway has one turn for each contended row. With more turns, the waiting commits could fill the 256 write slots of a gateway.
-local MAX_TURNS = 128
--- Seconds for which a turn that holds rows waits for the quorum of earlier writes.
+-- More waiting commits could fill the 256 write slots of a gateway.
+local MAX_WAITING_COMMITS = 128
+-- A shared turn ends after so many commits or seconds. A handover wastes the runs whose commits are in flight: up to 32 on a row.
+local MAX_SHARED_COMMITS, MAX_SHARED_SECONDS = 400, 0.25
+-- A shared turn waits for its next commit for as long as it has lasted so far, but at least for so many seconds.
+local MIN_IDLE_SECONDS = 0.02
+-- Bounds the work of comparing each commit with a shared turn.
+local MAX_SHARED_CLAIMS = 100
+-- Seconds for which a turn waits for the quorum of earlier writes.
 local QUORUM_TIMEOUT = 0.05
 
 ---@alias FieldSet integer[]|true The indexes of fields. True stands for all fields.
@@ -32,18 +41,24 @@ local QUORUM_TIMEOUT = 0.05
 ---@field gateway string
 ---@field claims TurnClaim[]
 ---@field seconds number The time within which the call commits again, once its turn has begun.
+---@field is_quick boolean? True if the call can share a turn.
+---@field has_successors boolean? True if further calls of the gateway queue for the claimed reads.
 ---@field rows WantedRows[]? One for each read of the write. Set if the call has lost during an earlier turn.
 
 ---@class Turn
 ---@field request_id string
 ---@field wanted WantedTurn
----@field ends_at number? On the monotonic clock. Nil until the turn begins.
+---@field is_shared boolean
+---@field began_at number? On the monotonic clock. Nil until the turn begins, like `ends_at`.
+---@field ends_at number?
+---@field commit_count integer The commits that have used it.
 ---@field begun table A condition variable.
 ---@field rows HeldRows?
 ---@field expires_at number The deadline of the call, at which its rows are free.
 
 ---@type Turn[] In the order of their arrival.
 local queue = {}
+local waiting_count = 0
 
 ---@param first FieldSet
 ---@param second FieldSet
@@ -101,8 +116,9 @@ local function advance()
     end
     for position, turn in ipairs(queue) do
         if turn.ends_at == nil and not must_wait(position) then
+            turn.began_at = now
             turn.ends_at = now + turn.wanted.seconds
-            turn.begun:signal()
+            turn.begun:broadcast()
         end
     end
 end
@@ -142,38 +158,92 @@ end
 
 -- Waits for the writes that the turn does not stop: the next run must see them, or it would lose again.
 ---@param turn Turn
-local function settle_held_rows(turn)
-    turn_waits.let_pass()
+local function wait_for_earlier_writes(turn)
+    if turn.rows ~= nil then
+        turn_waits.let_pass()
+    end
     leadership.read_linearizable(function() end, QUORUM_TIMEOUT)
-    if is_running(turn, clock.monotonic()) then
+    if not turn.is_shared and is_running(turn, clock.monotonic()) then
         turn.ends_at = clock.monotonic() + turn.wanted.seconds
     end
 end
 
--- Waits until the turn begins, or until too little time is left to use it.
----@param write Write
----@param rows HeldRows?
-local function wait_for_turn(write, rows)
-    local wanted = write.request.turn
-    local turn = {request_id = write.id, wanted = wanted, begun = fiber.cond(), rows = rows, expires_at = write.expires_at}
-    table.insert(queue, turn)
-    advance()
-    -- A repeated run usually needs less than half of its turn.
-    local give_up_at = write.expires_at - wanted.seconds / 2
-    while turn.ends_at == nil and clock.monotonic() < give_up_at do
-        -- Nothing signals that an earlier turn has run out of time.
-        turn.begun:wait(math.min(wanted.seconds, give_up_at - clock.monotonic()))
-        advance()
+-- Returns the turn that the quick calls of a gateway hold or wait for, or nil.
+---@return Turn?
+local function find_shared_turn(gateway)
+    for _, turn in ipairs(queue) do
+        if turn.is_shared and turn.wanted.gateway == gateway then
+            return turn
+        end
     end
-    if turn.ends_at == nil then
-        turn.ends_at = clock.monotonic()
-        advance()
-    elseif turn.rows ~= nil then
-        settle_held_rows(turn)
+    return nil
+end
+
+---@param turn Turn Is shared.
+---@param wanted WantedTurn
+local function add_claims(turn, wanted)
+    local claims = turn.wanted.claims
+    for _, claim in ipairs(wanted.claims) do
+        if #claims < MAX_SHARED_CLAIMS and not is_claimed(turn.wanted, claim.read) then
+            table.insert(claims, claim)
+        end
     end
 end
 
--- True if a write is the commit for which a running turn was kept. A gateway can let a newer call go first, which then uses the turn.
+-- Returns the turn in which the code of a refused write runs again.
+---@param write Write
+---@param rows HeldRows?
+---@return Turn
+local function request_turn(write, rows)
+    local wanted = write.request.turn
+    local is_shared = wanted.is_quick == true and rows == nil
+    local turn = is_shared and find_shared_turn(wanted.gateway)
+    if turn then
+        add_claims(turn, wanted)
+        return turn
+    end
+    turn = {
+        request_id = write.id, wanted = wanted, is_shared = is_shared, commit_count = 0, begun = fiber.cond(), rows = rows,
+        expires_at = write.expires_at,
+    }
+    table.insert(queue, turn)
+    advance()
+    return turn
+end
+
+-- Returns when the next running turn ends at the latest, or `limit` if that is earlier.
+local function find_next_end(limit)
+    for _, turn in ipairs(queue) do
+        limit = math.min(limit, turn.ends_at or limit)
+    end
+    return limit
+end
+
+-- Waits until the turn begins, or until too little time is left to use it.
+---@param write Write
+---@param turn Turn
+local function wait_for_turn(write, turn)
+    local has_waited = turn.ends_at == nil
+    -- A repeated run usually needs less than half of its turn.
+    local give_up_at = write.expires_at - write.request.turn.seconds / 2
+    waiting_count = waiting_count + 1
+    while turn.ends_at == nil and clock.monotonic() < give_up_at do
+        -- Nothing signals that an earlier turn has run out of time, or that a commit has shortened it.
+        local wake_at = find_next_end(math.min(give_up_at, clock.monotonic() + MIN_IDLE_SECONDS))
+        turn.begun:wait(math.max(0, wake_at - clock.monotonic()))
+        advance()
+    end
+    waiting_count = waiting_count - 1
+
+    if turn.ends_at == nil and not turn.is_shared then
+        turn.ends_at = clock.monotonic()
+        advance()
+    elseif turn.ends_at ~= nil and (turn.rows ~= nil or has_waited) then
+        wait_for_earlier_writes(turn)
+    end
+end
+
+-- True if a write is a commit for which a running turn was kept. A gateway can let a newer call go first, which then uses the turn.
 ---@param write Write
 ---@param turn Turn
 local function uses_turn(write, turn)
@@ -182,6 +252,23 @@ local function uses_turn(write, turn)
         return false
     end
     return turn.request_id == write.id or find_invalidated_read(wanted, turn.wanted) ~= nil
+end
+
+-- Ends a turn after a commit that has used it, or keeps it for the next call of its gateway.
+---@param turn Turn
+---@param wanted WantedTurn That of the commit.
+local function pass_on(turn, wanted, must_run_again)
+    local now = clock.monotonic()
+    turn.commit_count = turn.commit_count + 1
+    local is_needed = wanted.is_quick and (wanted.has_successors or must_run_again)
+    if turn.is_shared and is_needed and turn.commit_count < MAX_SHARED_COMMITS then
+        add_claims(turn, wanted)
+        local idle_seconds = math.max(now - turn.began_at, must_run_again and wanted.seconds or MIN_IDLE_SECONDS)
+        local next_commit_at = now + idle_seconds
+        turn.ends_at = math.min(next_commit_at, turn.began_at + MAX_SHARED_SECONDS)
+    else
+        turn.ends_at = now
+    end
 end
 
 --- Raises TURN_TAKEN if the write would make a call of another gateway run again during its turn. That is not stored as the outcome.
@@ -283,13 +370,13 @@ function turns.finish(write, reply)
     end
     for _, turn in ipairs(queue) do
         if uses_turn(write, turn) then
-            turn.ends_at = clock.monotonic()
+            pass_on(turn, wanted, must_run_again)
         end
     end
     advance()
 
-    if must_run_again and #queue < MAX_TURNS then
-        wait_for_turn(write, choose_held_rows(write, reply))
+    if must_run_again and waiting_count < MAX_WAITING_COMMITS then
+        wait_for_turn(write, request_turn(write, choose_held_rows(write, reply)))
     end
 end
 
