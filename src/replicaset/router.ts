@@ -21,6 +21,7 @@
 import type { Clock } from '../base/clock.js';
 import type { FailedKeys } from '../base/fast-lane.js';
 import { replaceBigInt } from '../base/json.js';
+import { sleep } from '../client/time.js';
 import type { FinishedCall, FinishedWait } from '../observability/cluster-source.js';
 import { NodeError } from '../tarantool/errors.js';
 import type { TarantoolNode } from '../tarantool/node.js';
@@ -460,8 +461,3 @@ function estimateBytes(body: NodeRequest): number {
 }
 
 const leaderTarget: ReadTarget = { kind: 'leader' };
-
-const sleep = (ms: number): Promise<void> =>
-  new Promise((resolve) => {
-    setTimeout(resolve, ms);
-  });

@@ -1,3 +1,4 @@
+import { computeBackoffMs } from '../client/backoff.js';
 import { Connection, type ConnectionOptions } from './connection.js';
 import { NodeError } from './errors.js';
 import type { DisconnectReason } from './framed-socket.js';
@@ -230,6 +231,6 @@ export function computeReconnectDelayMs(
   limits: BackoffLimits,
   random: () => number,
 ): number {
-  const ceiling = Math.min(limits.maxMs, limits.minMs * 2 ** attempt);
+  const ceiling = computeBackoffMs(attempt, { firstMs: limits.minMs, maxMs: limits.maxMs });
   return limits.minMs + random() * (ceiling - limits.minMs);
 }

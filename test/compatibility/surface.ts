@@ -14,8 +14,6 @@ const routes = [
   ...['/readyz/accepting', '/graphql', '/graphql/stream'].map(get),
   'POST /graphql',
   'POST /graphql/stream',
-  'PUT /graphql/stream',
-  'DELETE /graphql/stream',
 ];
 
 function get(path: string): string {

@@ -13,6 +13,9 @@ const parameterCounts: Readonly<Record<string, number>> = {
   remove: 2,
 };
 
+/** A number after the first argument of these is more likely a mistake, such as a second id, than an index. */
+const mistakableMethods = new Set(['update', 'upsert', 'remove']);
+
 const countParameters = (method: string): number => parameterCounts[method] ?? 1;
 
 /**
@@ -35,7 +38,7 @@ export function refuseExtraArguments(space: Space, name: string, method: Method)
 function isCalledByIteration([item, index, collection]: readonly unknown[], method: string): boolean {
   const parameterCount = countParameters(method);
   // `Array.from(ids, db.users.get)` passes two arguments: the item and its index.
-  if (collection === undefined) return parameterCount < 3 && typeof index === 'number';
+  if (collection === undefined) return !mistakableMethods.has(method) && typeof index === 'number';
 
   // `ids.map(db.users.get)` and `set.forEach(db.users.remove)` pass the collection as a third argument.
   if (parameterCount >= 3) return false;

@@ -107,12 +107,12 @@ const onRefusal = ({ code, constraint }: Refusal) => new OperationError('NAMED',
 const nameUsedUp = ({ constraint }: Refusal) =>
   constraint === 'within_limit' ? new OperationError('USED_UP', 'The code is used up') : undefined;
 
-describe('onRefusal', alsoOnTarantool2, () => {
-  const checkOut =
-    (id: Id): Code =>
-    (db) =>
-      db.promos.update(id, {}, { increment: { used: 1 }, onRefusal: nameUsedUp });
+const checkOut =
+  (id: Id): Code =>
+  (db) =>
+    db.promos.update(id, {}, { increment: { used: 1 }, onRefusal: nameUsedUp });
 
+describe('onRefusal', alsoOnTarantool2, () => {
   test('gives its error to the calls that a check refuses, and applies the others', async () => {
     const id = await addPromo(30);
     const results = await Promise.all(Array.from({ length: 100 }, () => run(checkOut(id))));
