@@ -92,6 +92,8 @@ afterAll(() => gateway?.stop());
 
 test('an import waits for the task, while other writes go on, and no change is lost', async () => {
   const gate = holdTasks();
+  // The queue takes 200 of these. Two batches of 500 then take the backlog from below 75 % of the log to more than all of it.
+  await importUsers(400);
   const importing = importUsers(maxBacklogRows + 500);
   await waitFor('the import is held up', async () => (await readShare()) >= 0.75);
 
