@@ -3,6 +3,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { insertRows } from '../../support/insert-rows.js';
+import { needs } from '../../support/needs.js';
 import { bucketCount, useShardedCluster, useShardedGateway } from '../../support/sharded-cluster.js';
 import { patience, useProject } from '../releases/project.js';
 
@@ -101,6 +102,31 @@ describe('on a replica set', () => {
     await changeRows();
     await cluster().kill(await cluster().waitForLeader());
     await changeRows();
+    expect(await readRest()).toEqual(expected);
+  });
+});
+
+describe('beside a rebuild', needs('Tarantool 3'), () => {
+  const options = { names: ['a1'], settings: { rebuild_min_rows: 1 } };
+  const { cluster, gateway, lua, release } = useProject({ accounts }, options);
+
+  test('an export keeps its moment, and does not keep its space from being rebuilt', async () => {
+    await insertRows(cluster(), {
+      space: 'accounts',
+      first: 1,
+      last: rowCount,
+      row: `{id, 100, ${padding}}`,
+    });
+    const expected = await exportAtOnce(gateway().url, 'accounts.csv');
+    const readRest = await beginExport(gateway().url, 'accounts.csv');
+    await lua(`box.space.accounts:update(${rowCount}, {{'+', 2, 7}})`);
+
+    const fields = fieldsOf('id:unsigned balance:integer note:text rank:unsigned?', {
+      balance: { index: true },
+      rank: { index: true },
+    });
+    expect(await release({ accounts: { fields } })).toMatch(/rebuild the space +writes go on/);
+    await lua(`box.space.accounts:update(${rowCount - 1}, {{'+', 2, 7}})`);
     expect(await readRest()).toEqual(expected);
   });
 });

@@ -17,17 +17,25 @@ local function find_space(event)
     return name and box.space[name]
 end
 
+--- True if one of the triggers of an event is not of this role.
+---@param handlers [string, function][] As `trigger.info()` lists them.
+function foreign_triggers.are_among(handlers)
+    for _, handler in ipairs(handlers) do
+        if not handler[1]:startswith('records.') then
+            return true
+        end
+    end
+    return false
+end
+
 ---@return boolean
 local function search()
     for event, handlers in pairs(require('trigger').info()) do
         local space = find_space(event)
         -- The spaces of Tarantool and vshard begin with an underscore, and the internal spaces of this role with its name.
-        if space ~= nil and not space.name:startswith('_') and not space.name:startswith('records.') then
-            for _, handler in ipairs(handlers) do
-                if not handler[1]:startswith('records.') then
-                    return true
-                end
-            end
+        local has_rows_of_project = space ~= nil and not space.name:startswith('_') and not space.name:startswith('records.')
+        if has_rows_of_project and foreign_triggers.are_among(handlers) then
+            return true
         end
     end
     return false

@@ -1,5 +1,6 @@
 -- Finds what keeps a space from being rebuilt. Each message names the remedy. See rebuild.lua.
 local foreign_keys = require('records.catalog.foreign_keys')
+local foreign_triggers = require('records.catalog.foreign_triggers')
 local indexes = require('records.catalog.indexes')
 local members = require('replicaset.members')
 local memory = require('records.rebuild.memory')
@@ -16,11 +17,12 @@ function obstacles.announce()
     box.broadcast(memory_limit.KEY, memory_limit.get())
 end
 
--- The triggers of events with the name of the space stay. Those with its id do not, which includes space:on_replace().
+-- The triggers of events with the name of the space stay. Those with its id do not, which includes space:on_replace(). The trigger of a
+-- running read is no loss, because that read begins again.
 local function has_trigger_by_id(space)
     local mention = ('space[%d]'):format(space.id)
-    for event in pairs(require('trigger').info()) do
-        if event:find(mention, 1, true) then
+    for event, handlers in pairs(require('trigger').info()) do
+        if event:find(mention, 1, true) and foreign_triggers.are_among(handlers) then
             return true
         end
     end
