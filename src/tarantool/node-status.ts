@@ -5,7 +5,8 @@
 import { z } from 'zod';
 import { type ArchiveStatus, archiveStatusSchema } from './archive-status.js';
 import { nodeHealthSchema, type NodeHealth } from './node-health.js';
-import { describeTooOld, inferProtocol, minProtocolVersion } from './protocol-version.js';
+import { inferProtocol } from './previous-version.js';
+import { describeTooOld, minProtocolVersion } from './protocol-version.js';
 import { type TasksStatus, tasksStatusSchema } from './tasks-status.js';
 
 /** The result of the Lua function `replicaset.status`. */

@@ -2,6 +2,7 @@
  * All that a gateway or a command needs only while nodes of version 0.10.0 are running: `check` and `deploy.sh restart` call such nodes.
  * The next version deletes this file. records/previous_version.lua is its counterpart on the nodes.
  */
+import { minProtocolVersion, previousRelease } from './protocol-version.js';
 
 interface AnyRequest {
   readonly op: string;
@@ -18,3 +19,7 @@ export function toPreviousArguments(request: AnyRequest): readonly unknown[] | n
   if (request.op !== 'status' || request.hash !== undefined) return null;
   return [null, null, request.hold_seconds ?? null, request.is_command ?? null];
 }
+
+/** Returns the protocol of a node that reports no number. */
+export const inferProtocol = (packageVersion: string | undefined): number =>
+  packageVersion === previousRelease ? minProtocolVersion : 0;

@@ -23,7 +23,3 @@ export const upgradeNodesAdvice = 'upgrade the nodes first: docs/upgrading.md';
 /** Returns the message for a node, a gateway or a command whose protocol is below the minimum. */
 export const describeTooOld = (peer: string): string =>
   `${peer} is older than version ${previousRelease}. Upgrade through ${previousRelease}, or stop the cluster first: docs/upgrading.md`;
-
-/** Returns the protocol of a node that reports no number. */
-export const inferProtocol = (packageVersion: string | undefined): number =>
-  packageVersion === previousRelease ? minProtocolVersion : 0;

@@ -1,12 +1,12 @@
 // @module-tag tarantool-2: both versions must pass this test.
 import { expect, onTestFinished, test } from 'vitest';
 import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
-import { decodeList, encodeList } from '../../../src/records/query/cursor.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller } from '../../support/callers.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { needs } from '../../support/needs.js';
 import { extractOlderApplication } from '../../support/older-versions.js';
+import { buildOlderVersion, startOlderGateway } from '../../support/processes/older-gateway.js';
 
 const notes = { fields: [{ name: 'id', type: 'unsigned' }] };
 
@@ -30,15 +30,15 @@ test(
     onTestFinished(() => cluster.stop());
     cluster.setApplication(extractOlderApplication('0.10.0', cluster.directory));
     await cluster.restart('a1');
-    const bobBefore = await connect(cluster);
-    const issued = await waitFor('changes are recorded', async () => {
+    const older = await startOlderGateway(cluster, await buildOlderVersion('0.10.0'));
+    onTestFinished(() => older.stop());
+    const bobBefore = await older.as({ sub: 'bob' });
+    const unsigned = await waitFor('changes are recorded', async () => {
       const { data } = await bobBefore.post<{ notes?: { changesCursor: string } }>(
         '{ notes { changesCursor } }',
       );
       return data?.notes?.changesCursor ?? null;
     });
-    const [number, at] = [decodeList(issued)[1]].flat();
-    const unsigned = encodeList(['notes', [number, at]]);
     expect(await bobBefore.codesOf('mutation { addNote(input: { id: 1 }) { bookmark } }')).toEqual([]);
 
     await cluster.kill('a1', 'SIGTERM');

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { writeOperations } from '../../../tools/testkit/private-config.js';
 import { download, linesOf, upload } from '../../cluster/import-export/imports.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
@@ -394,27 +394,5 @@ describe('a value that overflows', () => {
 
   test('fails an export with its own error', async () => {
     expect(await download(bob, 'fees.csv?columns=id,yearly')).toMatch(/LIMIT_EXCEEDED/);
-  });
-
-  test('fails the whole read while a gateway polls that would take the error for a value', async () => {
-    const query = '{ fee(id: 900) { id yearly } }';
-    expect((await bob.post(query)).data).toEqual({ fee: { id: '900', yearly: null } });
-
-    await cluster().evaluate(
-      'a1',
-      `local gateways = require('records.releases.gateways')
-       local poll = {hash = require('records.releases.own_file').hash, version = '0.8.0'}
-       rawset(_G, 'older_gateway', require('fiber').create(function()
-         while true do
-           gateways.note_poll(poll)
-           require('fiber').sleep(0.1)
-         end
-       end))`,
-    );
-    onTestFinished(async () => void (await cluster().evaluate('a1', 'older_gateway:cancel()')));
-    expect(await bob.post(query)).toMatchObject({
-      data: { fee: null },
-      errors: [{ extensions: { code: 'LIMIT_EXCEEDED' } }],
-    });
   });
 });

@@ -4,7 +4,7 @@ import { startWithTokens, type Caller } from '../../support/callers.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { ShardedCluster } from '../../support/sharded-cluster.js';
 
-/* Rules by row through a failover, with shards, and in front of an older node. */
+/* Rules by row through a failover, and with shards. */
 
 const id = { name: 'id', type: 'unsigned' };
 const tenant = { name: 'tenant', type: 'string' };

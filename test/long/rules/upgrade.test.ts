@@ -207,6 +207,10 @@ test(
     expect(await expectCommand(cluster, 'check', '--rows')).toContain('3 nodes have the same rows');
 
     const current = await serve(startWithTokens(cluster, settings));
+    const { errors } = await current.bob.post('{ article(id: 2) { views } }');
+    expect(errors).toMatchObject([
+      { message: expect.stringContaining('upgrade the nodes first'), extensions: { code: 'NODE_OUTDATED' } },
+    ]);
     const { subscriber } = await follow([older, current], textsOf('event'), emptyList);
 
     // Nodes of both versions lead in turn.

@@ -29,7 +29,7 @@ const countRepeatedCatalogs = `
   calls.catalogs = 0
   catalog.new = function(source)
     local built = build(source)
-    if source.own == nil and source.outline == nil and not source.is_in_stored_order then
+    if source.own == nil and source.outline == nil then
       local is_repeated = last.declared == source.declared and last.version == box.info.schema_version
       calls.catalogs = calls.catalogs + (is_repeated and not last.depends_on_rows and 1 or 0)
       last = {declared = source.declared, version = box.info.schema_version, depends_on_rows = built.depends_on_rows}

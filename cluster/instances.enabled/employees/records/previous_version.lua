@@ -1,12 +1,16 @@
 -- All that a node needs only for a rolling upgrade from version 0.10.0. It translates the calls of that version's gateways, commands
 -- and peers into operations (operations.lua), and the replies back. Such a call has no `op`, and can have several arguments.
 --
--- The next version deletes this file, peers.translate_with(), and the grant of `records.count`.
+-- The next version deletes this file, peers.translate_with(), upgrades.on_complete(), and the grant of `records.count`.
 local clock = require('clock')
+local leadership = require('replicaset.leadership')
 local operations = require('records.operations')
 local peers = require('replicaset.peers')
 local protocol = require('records.releases.protocol')
+local upgrades = require('records.upgrades.upgrades')
 local validation = require('records.values.validation')
+local word_indexes = require('records.catalog.word_indexes')
+local word_upgrade = require('records.upgrades.3_word_indexes')
 
 local previous_version = {}
 
@@ -193,11 +197,10 @@ local function status(poll, tunnel_request, hold_seconds, is_command)
         return serve['replicaset.status'](name_operation(tunnel_request, 'tunnel'))
     end
     local request = type(poll) == 'table' and poll or {}
+    request.protocol = request.version == '0.10.0' and protocol.MINIMUM or nil
     request.hold_seconds = hold_seconds
     request.is_command = request.is_command or is_command
-    local reply = serve['replicaset.status'](name_operation(request, 'status'))
-    reply.keeps_moments = true
-    return reply
+    return serve['replicaset.status'](name_operation(request, 'status'))
 end
 
 local function diagnose(request)
@@ -267,6 +270,17 @@ end
 peers.translate_with(function(arguments)
     local request = or_none(arguments[1])
     return request.op == 'is_leader_down' and {request.leader} or arguments
+end)
+
+-- A peer of version 0.10.0 uses the word indexes only if each leader has stored its term. Otherwise it builds them again.
+upgrades.on_complete(function()
+    local row = box.space._schema:get(word_upgrade.TERM_KEY)
+    local term = leadership.led_terms()
+    if #word_indexes.names() > 0 and (row == nil or row[2] ~= term) then
+        box.begin({is_sync = true})
+        box.space._schema:replace({word_upgrade.TERM_KEY, term})
+        leadership.commit()
+    end
 end)
 
 return previous_version

@@ -14,17 +14,12 @@ interface CheckOptions {
   readonly seed: number;
   readonly queriesPerPolicy: number;
   readonly gateway: GatewayWithTokens;
-  /** Gets the cursors that `gateway` has made. Default: that gateway itself. */
-  readonly continuingGateway?: GatewayWithTokens;
-  /** Version 0.5.0 orders only by indexes, and can refuse a filter as too expensive. */
-  readonly hasOlderVersion?: boolean;
 }
 
 interface User {
   readonly description: string;
   readonly visible: VisibleRows;
   readonly caller: Caller;
-  readonly continuingCaller: Caller;
 }
 
 /** The generated queries are about answers, not about the limits of an operation. */
@@ -39,22 +34,13 @@ export const gatewaySettings = {
  * one of its pages by cursors. Rejects at the first response that differs from the oracle.
  */
 export async function checkQueries(world: World, options: CheckOptions): Promise<void> {
-  const { seed, queriesPerPolicy, hasOlderVersion = false } = options;
+  const { seed, queriesPerPolicy } = options;
   const dice = new Dice(seed);
-  const counts = { compared: 0, refused: 0, continued: 0 };
+  let continuedCount = 0;
 
-  async function check(
-    user: User,
-    caller: Caller,
-    selections: readonly Selection[],
-  ): Promise<readonly ReceivedPage[]> {
+  async function check(user: User, selections: readonly Selection[]): Promise<readonly ReceivedPage[]> {
     const query = printSelections(selections);
-    const { data, errors } = await caller.post(query);
-    if (hasOlderVersion && errors?.every(({ extensions }) => extensions.code === 'FILTER_TOO_EXPENSIVE')) {
-      counts.refused += 1;
-      return [];
-    }
-    counts.compared += 1;
+    const { data, errors } = await user.caller.post(query);
     const expected = computeData(user.visible, selections);
     const problem = errors === undefined ? findDifference(data, expected, 'data') : JSON.stringify(errors[0]);
     if (problem === null) return listPages(data, expected);
@@ -74,35 +60,29 @@ export async function checkQueries(world: World, options: CheckOptions): Promise
     selections: readonly Selection[],
     ownDice: Dice,
   ): Promise<void> {
-    const pages = await check(user, user.caller, selections);
+    const pages = await check(user, selections);
     if (pages.length === 0) return;
-    await check(user, user.continuingCaller, generateContinuation(ownDice, ownDice.oneOf(pages)));
-    counts.continued += 1;
+    await check(user, generateContinuation(ownDice, ownDice.oneOf(pages)));
+    continuedCount += 1;
   }
 
   for (const policy of world.policies) {
     const users = await signIn(world, policy, options);
     for (let count = 0; count < queriesPerPolicy; count += 1) {
-      const selections = generateQuery({ dice, policy, ordersNeedIndex: hasOlderVersion }, world.spaces);
+      const selections = generateQuery({ dice, policy }, world.spaces);
       await Promise.all(
         users.map((user) => checkAndContinue(user, selections, new Dice(dice.between(0, 2 ** 31)))),
       );
     }
   }
-  expect(counts.continued).toBeGreaterThan(0);
-  expect(counts.refused).toBeLessThan(counts.compared / 4);
+  expect(continuedCount).toBeGreaterThan(0);
 }
 
-function signIn(
-  world: World,
-  policy: Policy,
-  { gateway, continuingGateway = gateway }: CheckOptions,
-): Promise<readonly User[]> {
+function signIn(world: World, policy: Policy, { gateway }: CheckOptions): Promise<readonly User[]> {
   const users = Object.entries(world.claimsByUser).map(async ([sub, claims]) => ({
     description: `${sub} with ${policy.permission} and ${inspect(claims, { maxArrayLength: 5, breakLength: Infinity })}`,
     visible: new VisibleRows(policy, claims),
     caller: await gateway.as({ sub, ...claims }, policy.permission),
-    continuingCaller: await continuingGateway.as({ sub, ...claims }, policy.permission),
   }));
   return Promise.all(users);
 }

@@ -3,8 +3,6 @@ import { type Filter, type List, type Order, type Space, listReadableFields } fr
 
 interface OrderContext extends Pick<List, 'space' | 'relation' | 'filter'> {
   readonly rule: Filter | null;
-  /** True for version 0.5.0. */
-  readonly ordersNeedIndex: boolean;
 }
 
 export const listSortableFields = (space: Space): readonly string[] => [
@@ -13,16 +11,14 @@ export const listSortableFields = (space: Space): readonly string[] => [
 
 export function generateOrder(dice: Dice, context: OrderContext): Order {
   if (dice.chance(0.15)) return { requested: [], implied: [] };
-  const { space, relation, filter, rule, ordersNeedIndex } = context;
+  const { space, relation, filter, rule } = context;
   const all = listSortableFields(space);
   const fixed = [...(relation === null ? [] : [relation.by]), ...listEqualFields(filter)];
   const perhapsFixed = [...fixed, ...listTestedFields(filter), ...listTestedFields(rule)];
-  const listServed = (prefix: readonly string[]) =>
-    all.filter((name) => listIndexTails(space, name, prefix).length > 0);
 
-  const served = listServed(ordersNeedIndex ? fixed : perhapsFixed);
-  const first = dice.oneOf(ordersNeedIndex || dice.chance(0.5) ? served : all);
-  const others = (ordersNeedIndex ? listServed(all) : all).filter((name) => name !== first);
+  const served = all.filter((name) => listIndexTails(space, name, perhapsFixed).length > 0);
+  const first = dice.oneOf(dice.chance(0.5) ? served : all);
+  const others = all.filter((name) => name !== first);
 
   // Which index breaks the ties can depend on how a rule or a filter is simplified. `thenBy` leaves no such choice.
   const [implied = []] = listIndexTails(space, first, fixed);

@@ -7,7 +7,6 @@ import type { Cursor, Grouping, List, Policy, Relation, Row, Selection, Slice, S
 export interface QueryContext {
   readonly dice: Dice;
   readonly policy: Policy;
-  readonly ordersNeedIndex: boolean;
 }
 
 /** Where in a query a selection is. */
@@ -59,14 +58,13 @@ function generateSelections(level: Level, space: Space): readonly Selection[] {
 }
 
 function generateList(level: Level, space: Space, relation: Relation | null): List {
-  const { dice, policy, ordersNeedIndex, depth, parentCount } = level;
+  const { dice, policy, depth, parentCount } = level;
   const filter = dice.chance(0.4) ? null : generateFilter(dice, space, dice.pick([0, 1, 1, 2, 3]));
   const order = generateOrder(dice, {
     space,
     relation,
     filter,
     rule: policy.rules.get(space) ?? null,
-    ordersNeedIndex,
   });
   const size = dice.oneOf([1, 3, 10, 30, 200].filter((each) => each * parentCount <= maxRows));
   const below = { ...level, depth: depth + 1, parentCount: parentCount * size };

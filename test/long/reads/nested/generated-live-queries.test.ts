@@ -48,7 +48,7 @@ test(`live queries with derived fields, a tree and rules follow each write: seed
     const caller = await gateway.as({ sub, ...claims }, policy.permission);
     const client = new LiveClient(caller, { patches: world.policies.indexOf(policy) % 2 === 0 });
     for (let count = 0; count < queriesPerPolicy; count += 1) {
-      const selections = generateQuery({ dice, policy, ordersNeedIndex: false }, world.spaces);
+      const selections = generateQuery({ dice, policy }, world.spaces);
       queries.push({ policy, claims, selections, ...client.live(printSelections(selections)) });
     }
   }

@@ -14,15 +14,14 @@ const createInVinyl = `local name, format, indexes = ...
   local space = box.schema.space.create(name, {engine = 'vinyl', format = format})
   for number, index in ipairs(indexes) do space:create_index('index' .. number, index) end`;
 
-/** Starts nodes that have the rows of a world, until the end of the test. `application` is the folder of another version's Lua code. */
-export async function startWorld(world: World, application?: string): Promise<TestCluster> {
+/** Starts nodes that have the rows of a world, until the end of the test. */
+export async function startWorld(world: World): Promise<TestCluster> {
   if (world.storage === 'shards') return startShards(world);
   const cluster = await TestCluster.prepare({
     names: [firstNode],
     adjust: withSettings({ spaces: declareSpaces(world) }),
   });
   onTestFinished(() => cluster.stop());
-  if (application !== undefined) cluster.setApplication(application);
   await cluster.restart(firstNode);
   await waitForSchema(cluster);
   if (world.storage === 'vinyl') for (const space of world.spaces) await createVinylSpace(cluster, space);

@@ -54,14 +54,6 @@ describe('a rebuild on three nodes', needs('Tarantool 3'), () => {
       await waitFor(`${name} has the write that followed the rollback`, hasIndex, patience);
     }
   });
-
-  test('is not planned beside an older node', async () => {
-    for (const name of cluster().names)
-      await cluster().evaluate(name, `box.broadcast('replicaset.memory_limit', nil)`);
-    const { output } = await plan(books({ code: { index: true } }));
-    expect(output).toContain('a node is older than version 0.8; upgrade it first');
-    expect(output).toMatch(/build the index code +writes wait/);
-  });
 });
 
 describe('a rebuild on nodes with wrong clocks', needs('Tarantool 3', 'faketime'), () => {

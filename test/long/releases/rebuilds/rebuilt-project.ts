@@ -45,21 +45,15 @@ export async function resumeCopiers(cluster: TestCluster): Promise<void> {
   for (const name of cluster.running) await cluster.evaluate(name, limitCopier, 1e9);
 }
 
-interface RebuiltOptions extends ClusterOptions {
-  /** Gives `books` enough rows for the default of `rebuild_min_rows`, a key that older nodes refuse. */
-  readonly isLarge?: boolean;
-}
-
 /** A project whose space `books` has enough rows to be rebuilt. */
-export function useRebuiltProject({ isLarge = false, ...options }: RebuiltOptions) {
-  const settings = isLarge ? {} : { rebuild_min_rows: 1_000 };
-  const lastId = isLarge ? 20_000 : rowCount;
+export function useRebuiltProject(options: ClusterOptions) {
+  const settings = { rebuild_min_rows: 1_000 };
   const project = useProject(books(), { ...options, settings });
   const { cluster, lua, save, command } = project;
   beforeAll(async () => {
     const row = `{id, 'Book ' .. id, 'C' .. id, id}`;
-    await insertRows(cluster(), { space: 'books', first: 1, last: lastId, row });
-    await lua('box.sequence.book_ids:set(...)', lastId);
+    await insertRows(cluster(), { space: 'books', first: 1, last: rowCount, row });
+    await lua('box.sequence.book_ids:set(...)', rowCount);
   });
 
   return {

@@ -42,7 +42,6 @@ Catalog.__index = Catalog
 ---@field is_older boolean? True if `declared` is older than the declaration of this node.
 ---@field outline NamedSpace[]? The names and the field order of a gateway whose full declaration is unknown (releases/gateways.lua).
 ---@field outline_meanings table<string, string>? Like `changed_meanings`, for the outline.
----@field is_in_stored_order boolean? True for gateways before version 0.5, which cannot reorder the values of a row.
 
 -- Keeps a space from being served if one of its names would lead to other data than before. `message` says so, and is otherwise nil.
 local function mark_changed_meaning(space, message)
@@ -191,9 +190,6 @@ local function add_space(self, space, source, removal_obstacles)
     if pattern ~= nil then
         local served = served_space.copy(pattern)
         served.catalog = self
-        if source.is_in_stored_order then
-            served.columns = nil
-        end
         self.served[space.name] = served
         self.is_translated = self.is_translated or needs_translation(served)
         served.expiry_obstacle = space.expires and expiry_needs.find_obstacle(space, removal_obstacles)

@@ -41,7 +41,6 @@ local mistakes = {}
 --- Each catalog is made on first use.
 ---@class Catalogs
 ---@field own Catalog?
----@field without_hash Catalog?
 ---@field by_hash table<string, Catalog>
 ---@field by_outline table<string, Catalog>
 local catalogs
@@ -215,10 +214,7 @@ end
 
 -- The catalog for a call with the hash of a declaration, or without. Raises a reply if this node does not know it yet.
 function spaces.catalog(hash)
-    if hash == nil then
-        current().without_hash = catalogs.without_hash or new_catalog(spaces.parsed, own_file.hash, {is_in_stored_order = true})
-        return catalogs.without_hash
-    elseif hash == own_file.hash then
+    if hash == nil or hash == own_file.hash then
         return own()
     end
     local outline = gateways.note_call(hash)

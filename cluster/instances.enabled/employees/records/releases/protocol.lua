@@ -13,20 +13,11 @@ function protocol.describe_too_old(peer)
     return TOO_OLD:format(peer, PREVIOUS_RELEASE, PREVIOUS_RELEASE)
 end
 
----@param poll {protocol: any, version: any}
----@return number
-local function read_protocol(poll)
-    if type(poll.protocol) == 'number' then
-        return poll.protocol
-    end
-    return poll.version == PREVIOUS_RELEASE and protocol.MINIMUM or 0
-end
-
 --- Raises an error for the status poll of a caller whose protocol is below the minimum. That caller then uses no node, and shows the
 --- message. Monitoring scripts, and commands that access no rows, poll without an argument.
 ---@param poll any
 function protocol.check_poll(poll)
-    if type(poll) == 'table' and read_protocol(poll) < protocol.MINIMUM then
+    if type(poll) == 'table' and (tonumber(poll.protocol) or 0) < protocol.MINIMUM then
         error(protocol.describe_too_old('This gateway or command'), 0)
     end
 end

@@ -29,14 +29,4 @@ end
 
 upgrade.is_urgent = has_missed_writes
 
--- Without the term of each leader, the nodes of 0.10.0 would not use the word indexes, and would build them again.
-function upgrade.store_term()
-    local row, term = box.space._schema:get(upgrade.TERM_KEY), leadership.led_terms()
-    if #word_indexes.names() > 0 and (row == nil or row[2] ~= term) then
-        box.begin({is_sync = true})
-        box.space._schema:replace({upgrade.TERM_KEY, term})
-        leadership.commit()
-    end
-end
-
 return upgrade

@@ -32,6 +32,8 @@ local ALL = {
 local KEY = 'records_upgrades'
 
 local is_readable = false
+---@type fun()?
+local after_run
 
 local function read_number()
     local row = box.space._schema:get(KEY)
@@ -74,6 +76,12 @@ function upgrades.start()
     refusals.wait_until(can_read_data)
 end
 
+--- Sets a function that the leader calls at the start of each check of the schema, once the upgrades are complete.
+---@param callback fun()
+function upgrades.on_complete(callback)
+    after_run = callback
+end
+
 --- Runs the upgrades that the data lacks, on the leader. Yields, and raises Tarantool's errors.
 function upgrades.run()
     if not has_data() and read_number() < #ALL then
@@ -84,7 +92,9 @@ function upgrades.run()
         store_number(number)
         log.info('Upgrade %d of the stored data is done: %s', number, ALL[number].name)
     end
-    require('records.upgrades.3_word_indexes').store_term()
+    if after_run ~= nil then
+        after_run()
+    end
 end
 
 return upgrades
