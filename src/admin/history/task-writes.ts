@@ -5,7 +5,7 @@ import { isUndo, listReferencedRows } from './selection.js';
 
 /* Finds the writes of tasks that stand in the way of an undo. The log does not say which change has caused a task. */
 
-const isByTask = ({ author }: VisiblePastChange): boolean => author?.subject === taskSubject;
+export const isByTask = ({ author }: VisiblePastChange): boolean => author?.subject === taskSubject;
 
 /**
  * Returns the further transactions in which tasks have changed a row of the `selected` transactions, or added a row that refers to a

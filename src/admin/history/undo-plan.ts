@@ -12,7 +12,7 @@ import {
   type ChangeSelection,
   type HistorySource,
 } from './selection.js';
-import { findTaskTransactions } from './task-writes.js';
+import { findTaskTransactions, isByTask } from './task-writes.js';
 import { UndoScope } from './undo-scope.js';
 
 /*
@@ -52,8 +52,12 @@ export async function planUndo(
   const included = includesTasks ? new Set([...transactions, ...taskTransactions]) : transactions;
   assertLogsHaveAllParts(logs, included);
   const scope = new UndoScope(rows, { transactions: included, isPartial });
+  // The writes of tasks stay with the transaction that has caused them, also if they are selected themselves.
+  const staying = selected.filter((change) => !isByTask(change) && scope.isExcluded(change.transaction));
+  const stayingTransactions = new Set(staying.map(({ transaction }) => transaction));
+  for (const transaction of findTaskTransactions(rows, stayingTransactions))
+    scope.excludeTransaction(transaction);
   if (includesTasks) {
-    // The writes of tasks stay with the transaction that has caused them.
     const undone = new Set([...transactions].filter((transaction) => !scope.isExcluded(transaction)));
     const caused = findTaskTransactions(rows, undone);
     for (const transaction of taskTransactions)

@@ -89,6 +89,15 @@ test('an import names its tasks, and can be undone together with their writes', 
   ]);
 });
 
+test("an undo of a row keeps the writes of its task while the row's own transaction stays", async () => {
+  await importUsers('11,Cy\n12,Di');
+  await listInputs('welcome');
+  await mutate('updateUser', 'id: 12, name: "Diana"');
+
+  expect((await command('undo users 11 --since 1h --apply')).output).toContain('Nothing to put back');
+  expect(await lua('return box.space.users:get(11).is_welcomed')).toBe(true);
+});
+
 test('an import and an undo cause no tasks with --skip-tasks', async () => {
   expect((await importUsers('3,Cid', ' --skip-tasks')).output).toContain('Skips up to 1 task of welcome');
   await mutate('removeUser', 'id: 3');

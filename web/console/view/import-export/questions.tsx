@@ -32,6 +32,10 @@ const optionTitles: Readonly<Record<string, string>> = {
 
 /** The labels of choices, by `<option> <choice>`. */
 const choiceLabels: Readonly<Record<string, string>> = {
+  'encoding windows-1252': 'Windows-1252: Excel in Western languages',
+  'encoding windows-1250': 'Windows-1250: Excel in Central European languages',
+  'encoding windows-1251': 'Windows-1251: Excel in Cyrillic',
+  'encoding macintosh': 'Mac Roman: old Excel for Mac',
   'escapes backslash': 'Escapes of a database dump',
   'escapes none': 'Ordinary characters',
   [`null ${emptyAnswer}`]: 'Only empty cells',
