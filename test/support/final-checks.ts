@@ -15,6 +15,8 @@ import { writeRequest } from './writes.js';
 /** Resolves to a final reply: `ok` or `rejected`. */
 type Call = (fn: string, ...args: readonly unknown[]) => Promise<Reply>;
 
+const writeTimeoutSeconds = 10;
+
 const compareCatalogs = `
   local _, difference_or_error = pcall(function(...) ${readFileSync(new URL('compare-catalogs.lua', import.meta.url), 'utf8')} end, ...)
   return difference_or_error and tostring(difference_or_error)`;
@@ -41,7 +43,10 @@ export async function expectRequestsToWork(cluster: PrivateCluster): Promise<voi
       if (isOutdated(leader)) return true;
       const call: Call = (fn, ...args) => cluster.call(leader.name, fn, ...args);
       await read(call, spaces.slice(0, 3));
-      await writeAndFollow(call);
+      // A test can have advanced the clock of the node.
+      await writeAndFollow(call, {
+        expires_at: (leader.clocks?.monotonicMs ?? 0) / 1_000 + writeTimeoutSeconds,
+      });
       return true;
     });
     await Promise.all(answering.map((node) => expectCurrentCatalogs(cluster, node.name)));
@@ -77,15 +82,15 @@ async function read(call: Call, spaces: readonly Space[]): Promise<void> {
 }
 
 /** Without the usual `employees`, an empty batch still commits its outcome. */
-async function writeAndFollow(call: Call): Promise<void> {
+async function writeAndFollow(call: Call, deadline: { readonly expires_at: number }): Promise<void> {
   await call('records.write', {
-    ...writeRequest('add', { writes: [] }),
+    ...writeRequest('add', { writes: [] }, deadline),
     space: undefined,
     operation: 'batch',
   });
   const follow = (range: object) => call('records.get', { op: 'read_changes', space: 'employees', ...range });
   const before = await follow({}).catch(unlessUnsupported);
-  const add = writeRequest('add', { rows: [[null, 'Last', 'Last', 1]] });
+  const add = writeRequest('add', { rows: [[null, 'Last', 'Last', 1]] }, deadline);
   const added = await call('records.write', add).catch(unlessUnsupported);
   if (added?.status !== 'ok' || before?.status !== 'ok' || !Array.isArray(before['start'])) return;
   expect(JSON.stringify(await follow({ from: before['start'][0] }))).toContain('"Last"');

@@ -33,7 +33,9 @@ function subject.fill(name, text)
 end
 
 local function answer(request, meter)
-    local query = queries.parse(request.kind, request, spaces.catalog())
+    local read = table.copy(request)
+    read.bounds = nil
+    local query = queries.parse(read.kind, read, spaces.catalog())
     for bound, id in pairs(request.bounds or {}) do
         query[bound] = wire.to_index_key(query.order, box.space[request.space]:get(id))
     end

@@ -15,7 +15,6 @@
 -- In a trial, which has only additions, upserts and updates, a step checks its rows and stores none.
 -- With `omits_rows`, no step has a parent and the reply is sent without its rows, so they need no conversion.
 local children = require('records.write.children')
-local constraints = require('records.write.constraints')
 local guards = require('records.write.guards')
 local new_rows = require('records.write.new_rows')
 local rejections = require('records.write.rejections')
@@ -135,9 +134,8 @@ end
 
 -- The gateway computes a batch from rows that can change before a retry. An invalid batch is therefore rejected inside
 -- the transaction, so that every retry gets the stored outcome of the first attempt.
-function batch.parse(space, given, _, _, hash)
-    -- Only the batch of a resolver class names a space.
-    if #given.writes > (space and constraints.MAX_ROWS or MAX_ROWS) then
+function batch.parse(_, given, _, _, hash)
+    if #given.writes > MAX_ROWS then
         return {steps = {}, rejection = {status = 'rejected', code = 'TOO_MANY_WRITES'}}
     end
     local parsed = {steps = {}}
