@@ -22,8 +22,6 @@ export type Reply =
  */
 export function parseReply(value: unknown, node: string): Reply {
   if (!isObject(value)) throw createBadReplyError(node, `${describeType(value)} instead of a map`);
-  if (value['is_replaced'] === true)
-    throw createReportedError({ ...value, code: 'RULES_REPLACED' }, { node, outcome: 'not-applied' });
   if (isOkOrRejected(value)) return value;
   switch (value['status']) {
     case 'rejected':

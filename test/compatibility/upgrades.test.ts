@@ -151,7 +151,7 @@ test('a node serves no rows during an urgent upgrade, which resumes after a kill
   await cluster.restart(node);
   await waitFor('the upgrade hangs', () => cluster.evaluate(node, `return rawget(_G, 'claims') == 2`));
   expect(
-    await cluster.evaluate(node, `return require('records.releases.refusals').check_read()`),
+    await cluster.evaluate(node, `return require('records.releases.refusals').check()`),
   ).toMatchObject({ code: 'TRY_AGAIN' });
 
   await cluster.kill(node);

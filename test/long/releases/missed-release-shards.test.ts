@@ -40,7 +40,7 @@ test('each shard refuses a replaced rule', async () => {
   const { hash } = cluster().nodes.definition.declaration;
   const gateway = await releaseAndStartFormer(['PUBLIC', 'DRAFT'], ['PUBLIC', '']);
   await expect(gateway.ask('{ notes { totalCount } }')).rejects.toMatchObject(refused);
-  const read = `return records.pages({op = 'read', reads = {{kind = 'count', space = 'notes'}}, hash = ...}).is_replaced`;
+  const read = `return records.pages({op = 'read', reads = {{kind = 'count', space = 'notes'}}, hash = ...}).code == 'RULES_REPLACED'`;
   for (const shard of cluster().shards) expect(await cluster().evaluate(shard, read, hash), shard).toBe(true);
 });
 

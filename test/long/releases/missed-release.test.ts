@@ -67,7 +67,7 @@ async function startLateGateway(program?: string) {
 
 /** Resolves to the names of the nodes that refuse a read with a declaration. */
 async function listRefusingNodes(hash: string): Promise<readonly string[]> {
-  const read = `return records.pages({op = 'read', reads = {}, hash = ...}).is_replaced == true`;
+  const read = `return records.pages({op = 'read', reads = {}, hash = ...}).code == 'RULES_REPLACED'`;
   const refusals = await Promise.all(cluster().names.map((name) => cluster().evaluate(name, read, hash)));
   return cluster().names.filter((_name, index) => refusals[index] === true);
 }

@@ -44,17 +44,17 @@ end
 ---@return Operation
 local function unless_replaced(read)
     return function(request)
-        return refusals.check_read(request.hash) or read(request)
+        return refusals.check(request.hash) or read(request)
     end
 end
 
 local function serve_write(request)
     reserve_stack(WRITE_STACK_SLOTS)
-    return refusals.check_write(request.hash) or pending_reasons.complete(lua_memory.admit(write.write, request))
+    return refusals.check(request.hash) or pending_reasons.complete(lua_memory.admit(write.write, request))
 end
 
 local function serve_tasks(request)
-    return refusals.check_write(entries.table_of(request.arguments).hash) or task_calls.serve(request)
+    return refusals.check(entries.table_of(request.arguments).hash) or task_calls.serve(request)
 end
 
 ---@type table<string, table<string, Operation>>

@@ -253,6 +253,17 @@ local TRANSLATIONS = {
     ['replicaset.is_transferring'] = always('replicaset.is_transferring', 'is_transferring'),
 }
 
+-- Version 0.10.0 does not know RULES_REPLACED. It must not take the refusal of a write as final, because an earlier attempt can have been
+-- applied. But it would repeat a read of the change log for good, even after it has loaded the new file.
+local function translate_refusal(function_name, reply)
+    if reply.code ~= 'RULES_REPLACED' then
+        return reply
+    elseif function_name == 'records.write' then
+        return {status = 'not_applied', code = 'TRY_AGAIN', message = reply.message}
+    end
+    return validation.not_available(reply.message)
+end
+
 --- The stored functions of operations.lua, which here also take the calls of version 0.10.0.
 ---@type table<string, fun(...): table>
 previous_version.functions = {}
@@ -262,7 +273,7 @@ for function_name, translate in pairs(TRANSLATIONS) do
         if serve_operation ~= nil and type(request) == 'table' and request.op ~= nil then
             return serve_operation(request)
         end
-        return translate(request, ...)
+        return translate_refusal(function_name, translate(request, ...))
     end
 end
 

@@ -14,10 +14,7 @@ local refusals = {}
 ---@field polled_at number
 
 local MESSAGE = 'A release has replaced the rules or permissions that this gateway has. Put the released files on its host'
--- For a gateway that ignores `is_replaced`, the status and the code matter. It must not take the refusal of a write as final, because an
--- earlier attempt can have been applied. But it would repeat a read of the change log for good, even with the new file.
-local READ_REFUSAL = {status = 'rejected', code = 'NOT_AVAILABLE', is_replaced = true, message = MESSAGE}
-local WRITE_REFUSAL = {status = 'not_applied', code = 'TRY_AGAIN', is_replaced = true, message = MESSAGE}
+local REPLACED = {status = 'not_applied', code = 'RULES_REPLACED', message = MESSAGE}
 local UNDECIDED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'The nodes are returning to an earlier declaration'}
 local NOT_UPGRADED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'The leader has not upgraded the stored data yet'}
 -- After a node has loaded a refused declaration, its callers wait for this long. The leader reinstates it once all nodes have it.
@@ -60,10 +57,10 @@ local function may_be_reinstated(name)
     return is_own and fiber.clock() < own_file.loaded_at + REINSTATEMENT_SECONDS
 end
 
+--- Returns the refusal of a read or a write with the hash of a declaration, or nil.
 ---@param hash string?
----@param refusal table
 ---@return table?
-local function check(hash, refusal)
+function refusals.check(hash)
     if can_read_data ~= nil and not can_read_data() then
         return NOT_UPGRADED
     end
@@ -75,7 +72,7 @@ local function check(hash, refusal)
     if not is_refused[hash] or is_of_command[box.session.id()] then
         return nil
     end
-    return may_be_reinstated(hash) and UNDECIDED or refusal
+    return may_be_reinstated(hash) and UNDECIDED or REPLACED
 end
 
 ---@param connection PolledConnection
@@ -85,18 +82,6 @@ local function find_refused_name(connection)
         return connection.hash
     end
     return is_refused[connection.variant] and connection.variant or nil
-end
-
---- Returns the refusal of a read with the hash of a declaration, or nil.
----@param hash string?
-function refusals.check_read(hash)
-    return check(hash, READ_REFUSAL)
-end
-
---- Returns the refusal of a call of records.write, or nil.
----@param hash string?
-function refusals.check_write(hash)
-    return check(hash, WRITE_REFUSAL)
 end
 
 local function forget_closed(by_session)
