@@ -37,7 +37,7 @@ beforeAll(() =>
     `import { mutation, route, t, task } from 'employee-gateway';
     export const ping = route({ method: 'GET', path: '/ping', public: true }, () => new Response('pong'));
     export const remind = task({ args: {}, as: 'caller' }, () => {});
-    export const ask = mutation({ args: {}, returns: t.boolean, writes: [] }, (_args, db) => { remind.enqueue(db, {}); return true; });`,
+    export const ask = mutation({ args: {}, returns: t.boolean, writes: [], isolation: 'none' }, (_args, db) => { remind.enqueue(db, {}); return true; });`,
   ),
 );
 
