@@ -39,7 +39,15 @@ function nameResult({ kind, groups }: NodeRead, results: readonly unknown[]): ob
 
 /** The rows of those of these employees that exist, from one node. */
 export async function readRows(cluster: TestCluster, node: string, ids: readonly number[]): Promise<unknown> {
-  return (await readOnNode(cluster, node, { kind: 'rows', space: 'employees', ids })).rows;
+  const rows: unknown[] = [];
+  let unread = ids;
+  // A node that runs out of time answers only the first ids.
+  do {
+    const answer = await readOnNode(cluster, node, { kind: 'rows', space: 'employees', ids: unread });
+    rows.push(...answer.rows);
+    unread = unread.slice(answer.results.length);
+  } while (unread.length > 0);
+  return rows;
 }
 
 /** The salary, null if no employee has this id, or the error code of the node. */
