@@ -57,7 +57,7 @@ test('100,000 HTTP requests can wait, and the others are refused at once', async
   expect(refused).toBeGreaterThan(199_900);
 });
 
-const isScan = ({ options }: RecordedCall): boolean => 'timeout' in Object(options);
+const isScan = ({ request }: RecordedCall): boolean => 'timeout' in request;
 
 test.each([16, 200])('of the scans of %d callers, 16 are in flight', async (callerCount) => {
   const { spaces, comments } = declareTracker();
