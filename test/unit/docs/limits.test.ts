@@ -86,6 +86,8 @@ test('the names of limits in the sources are those that are tested, and docs/lim
 });
 
 test('the tests to which exemptions point exist', () => {
-  const pointers = exemptions.flatMap((exemption) => (exemption.test === undefined ? [] : [exemption.test]));
+  const pointers = exemptions
+    .flatMap((exemption) => [exemption.test, ...(exemption.otherTests ?? [])])
+    .filter((pointer) => pointer !== undefined);
   expect(pointers.filter(([file, name]) => !read(join('test', file)).includes(name))).toEqual([]);
 });
