@@ -101,7 +101,7 @@ function describeRequest({ route, request, context }: RouteCall): Input {
     bodyHash: hash(body),
     // A response can be personal, even if its rows are not. The subject of a public route is only a network address.
     subject: route.isPublic ? null : context.identity.subject,
-    // The values are secrets. Without them the key is absent, so that a retry matches a request through version 0.6.0.
+    // The values are secrets. Without them the key is absent, as it is in the stored fingerprints of such requests.
     ...(callerValues.length > 0 && { callerHash: hash(JSON.stringify(callerValues)) }),
   };
 }

@@ -9,7 +9,7 @@ import type { TaskKind } from './task-kind.js';
 
 /*
  * What a task with `as: 'caller'` keeps of whoever has enqueued it. It is stored with the arguments, as the JSON `[caller, args]`. So the
- * nodes copy it to the tasks of failed rows, and a gateway before version 0.8 finds no valid arguments, and cannot run the task.
+ * nodes copy it to the tasks of failed rows.
  */
 
 /** Enough for millions of rows and an outage. A user who has lost a permission keeps it in such a task for this long at most. */
@@ -17,7 +17,7 @@ export const callerLifetimeMs = 24 * 3_600_000;
 
 const keptCallerSchema = z.object({
   subject: z.string(),
-  /** Absent if the token has no issuer, or version 0.8.0 has stored the task. */
+  /** Absent if the token has no issuer, and in the oldest stored form. */
   issuer: z.string().optional(),
   /** The claims that the declaration has named, with null for one that the token lacks. Null if no rules apply to the caller. */
   claims: z.record(z.string(), z.unknown()).nullable(),

@@ -36,7 +36,7 @@ const stories: Readonly<Record<string, readonly Step[]>> = {
   'ends soon if its gateway falls silent': [
     aGetsTurn,
     commitOf('a', 'ok'),
-    commitOf('b', 'TURN_TAKEN', { after_ms: 19 }),
+    commitOf('b', 'TURN_TAKEN', { after_ms: 49 }),
     commitOf('b', 'ok', { after_ms: 2 }),
   ],
   'goes to the gateways in the order of their first refusals': [

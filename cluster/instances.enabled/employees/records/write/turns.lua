@@ -24,7 +24,7 @@ local MAX_WAITING_COMMITS = 128
 -- A shared turn ends after so many commits or seconds. A handover wastes the runs whose commits are in flight: up to 32 on a row.
 local MAX_SHARED_COMMITS, MAX_SHARED_SECONDS = 400, 0.25
 -- A shared turn waits for its next commit for as long as it has lasted so far, but at least for so many seconds.
-local MIN_IDLE_SECONDS = 0.02
+local MIN_IDLE_SECONDS = 0.05
 -- Bounds the work of comparing each commit with a shared turn.
 local MAX_SHARED_CLAIMS = 100
 -- Seconds for which a turn waits for the quorum of earlier writes.
@@ -190,6 +190,18 @@ local function add_claims(turn, wanted)
     end
 end
 
+---@param turn Turn Is shared.
+---@param wanted WantedTurn
+local function remove_claims(turn, wanted)
+    local remaining = {}
+    for _, claim in ipairs(turn.wanted.claims) do
+        if not is_claimed(wanted, claim.read) then
+            table.insert(remaining, claim)
+        end
+    end
+    turn.wanted.claims = remaining
+end
+
 -- Returns the turn in which the code of a refused write runs again.
 ---@param write Write
 ---@param rows HeldRows?
@@ -260,15 +272,21 @@ end
 local function pass_on(turn, wanted, must_run_again)
     local now = clock.monotonic()
     turn.commit_count = turn.commit_count + 1
-    local is_needed = wanted.is_quick and (wanted.has_successors or must_run_again)
-    if turn.is_shared and is_needed and turn.commit_count < MAX_SHARED_COMMITS then
-        add_claims(turn, wanted)
-        local idle_seconds = math.max(now - turn.began_at, must_run_again and wanted.seconds or MIN_IDLE_SECONDS)
-        local next_commit_at = now + idle_seconds
-        turn.ends_at = math.min(next_commit_at, turn.began_at + MAX_SHARED_SECONDS)
-    else
+    if not turn.is_shared or not wanted.is_quick or turn.commit_count >= MAX_SHARED_COMMITS then
         turn.ends_at = now
+        return
     end
+
+    if wanted.has_successors or must_run_again then
+        add_claims(turn, wanted)
+    else
+        remove_claims(turn, wanted)
+    end
+    local idle_seconds = math.max(now - turn.began_at, must_run_again and wanted.seconds or MIN_IDLE_SECONDS)
+    if #turn.wanted.claims == 0 then
+        idle_seconds = 0
+    end
+    turn.ends_at = math.min(now + idle_seconds, turn.began_at + MAX_SHARED_SECONDS)
 end
 
 --- Raises TURN_TAKEN if the write would make a call of another gateway run again during its turn. That is not stored as the outcome.
