@@ -104,7 +104,6 @@ const claimedTaskSchema = z.object({
       row: taskRowSchema.optional(),
       traversal_id: z.string().optional(),
       start: eachStartSchema.optional(),
-      has_due_time: z.boolean().optional(),
     })
     .optional(),
   /** The time of a schedule, in milliseconds. */

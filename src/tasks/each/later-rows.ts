@@ -51,9 +51,6 @@ export class LaterRows {
   ): Promise<readonly Entry[]> {
     const { task, queue } = this.#context;
     const start = task.each?.start;
-    // A row that was set aside has passed this test before.
-    const isTraversal = lastKey !== undefined;
-    if (isTraversal && this.#needsStart && start === undefined) throw createLostError(this.#space);
     if (!this.#canHaveMarks) return entries;
 
     const space = this.#space;
@@ -67,6 +64,8 @@ export class LaterRows {
       ...(start !== undefined && { start }),
     };
     const indexesByShard = await Promise.all(queue.shards.all.map((shard) => this.#askShard(shard, lookup)));
+    // A row that was set aside has passed this test before.
+    const isTraversal = lastKey !== undefined;
     if (this.#isLost && isTraversal) throw createLostError(space);
     const laterIndexes = new Set(indexesByShard.flat());
     return entries.filter((_, index) => !laterIndexes.has(index));
@@ -87,11 +86,6 @@ export class LaterRows {
     await Promise.allSettled(
       queue.shards.all.map((shard) => queue.callShard({ shard }, 'release_later_rows', request)),
     );
-  }
-
-  get #needsStart(): boolean {
-    const { caller, task } = this.#context;
-    return caller !== undefined && task.each?.has_due_time !== true;
   }
 
   get #canHaveMarks(): boolean {

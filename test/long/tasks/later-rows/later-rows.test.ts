@@ -129,6 +129,20 @@ describe('on one node', () => {
     expect(warnings).toEqual([]);
   });
 
+  test('a task of a caller that is stored without a start still visits its rows', async () => {
+    await addPages(gateway, 'uuids', 1);
+    await lua(pause);
+    await write(gateway, 'uuids', { kind: 'AsCaller' });
+    await lua(`local tasks = box.space['records.tasks']
+      local task = tasks:pairs():filter(function(task) return task.payload.each ~= nil end):nth(1)
+      box.begin()
+      tasks:update(task.id, {{'=', 'payload', {each = {args = task.payload.each.args}}}})
+      require('replicaset.leadership').commit()`);
+    await lua(resume);
+
+    expect(await waitForVisits(probe)).toEqual({ old: 200 });
+  });
+
   test('a selection has an updated row, but not a row that was removed and added again', async () => {
     await write(gateway, 'slugs', { rows: ['a', 'b'].map((id) => ({ id, label: 'old' })) });
     await lua(pause);
