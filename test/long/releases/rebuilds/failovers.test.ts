@@ -43,7 +43,7 @@ describe('a rebuild on one node', needs('Tarantool 3'), () => {
 });
 
 describe('a rebuild on three nodes', needs('Tarantool 3'), () => {
-  const { beginRelease, cluster, plan } = useRebuiltProject({});
+  const { beginRelease, cluster } = useRebuiltProject({});
 
   test('is repeated if its swap is rolled back', async () => {
     const { complete } = await beginRelease(books({ pages: { index: true } }));
