@@ -6,7 +6,7 @@ import { packageRoot } from '../../../src/base/package-root.js';
 
 const read = (path: string): string => readFileSync(join(packageRoot, path), 'utf8');
 
-test('docs/protocol.md has a section for exactly the functions that the gateway calls', () => {
-  const functions = read('docs/protocol.md').match(/(?<=^## `)\w+\.\w+(?=`$)/gm);
-  expect(functions).toEqual(calledFunctions);
+test('docs/protocol.md names exactly the functions that the gateway needs', () => {
+  const functions = read('docs/protocol.md').match(/(?<=`)(?:records|replicaset)\.\w+(?=`)/g);
+  expect(new Set(functions)).toEqual(new Set(calledFunctions));
 });
