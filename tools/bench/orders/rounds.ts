@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { GraphQLClient } from '../../testkit/graphql-client.js';
-import { readUsage } from '../harness/process-usage.js';
+import { readTotalCpuMs } from '../harness/process-usage.js';
 import type { Ledger } from './conditions.js';
 import { countTo } from './dataset.js';
 import type { OrderRequest } from './requests.js';
@@ -79,11 +79,6 @@ export async function runClients(system: OrderSystem, { clientCount, until }: Lo
   return responses;
 }
 
-async function sumCpuMs(pids: readonly number[]): Promise<number> {
-  const usages = await Promise.all(pids.map((pid) => readUsage(pid)));
-  return usages.reduce((sum, { cpuMs }) => sum + cpuMs, 0);
-}
-
 export const twoServersSuffix = ', two servers';
 
 /** Returns a system in which a second server has half of the clients. */
@@ -99,7 +94,7 @@ export const addServer = (
 export async function measureRound(system: OrderSystem, load: Load): Promise<Round> {
   const serverPids =
     system.second === undefined ? [system.serverPid] : [system.serverPid, system.second.serverPid];
-  const readCpuTimes = () => Promise.all([sumCpuMs(serverPids), sumCpuMs([system.databasePid])]);
+  const readCpuTimes = () => Promise.all([readTotalCpuMs(serverPids), readTotalCpuMs([system.databasePid])]);
   const [serverBefore, databaseBefore] = await readCpuTimes();
   const startedAt = performance.now();
   const responses = await runClients(system, load);
