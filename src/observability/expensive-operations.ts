@@ -16,7 +16,6 @@ import type {
   OperationResult,
   ReadDescription,
 } from './operation-observer.js';
-import type { AttemptObserver, BegunAttempt, EndedAttempt } from './task-source.js';
 
 /** The totals of the runs of live queries. */
 export interface LiveCost {
@@ -53,6 +52,11 @@ export interface OperationCost {
   contention: ContentionCost | null;
 }
 
+interface EndedCall {
+  readonly durationMs: number;
+  readonly contention?: ContentionTally | undefined;
+}
+
 type CostsBySignature = Map<string, OperationCost>;
 
 interface Period {
@@ -72,7 +76,7 @@ const maxListedOperations = 20;
 const rowsPerMs = 1_000;
 
 /** Sums up the costs of the recent operations of this gateway. It keeps no literals, aliases, variables or identities of users. */
-export class ExpensiveOperations implements OperationObserver, AttemptObserver {
+export class ExpensiveOperations implements OperationObserver {
   readonly #clock: Clock;
   readonly #signatureCache = new WeakMap<OperationDefinitionNode, string>();
   /** A ring buffer, indexed by the number of the period modulo `keptPeriods`. */
@@ -120,7 +124,7 @@ export class ExpensiveOperations implements OperationObserver, AttemptObserver {
   }
 
   /** Returns the function that adds an attempt at a task. */
-  began({ name }: BegunAttempt): (ended: EndedAttempt) => void {
+  began({ name }: { readonly name: string }): (ended: EndedCall) => void {
     return ({ durationMs, contention }) =>
       addCall(this.#getOrAddCurrentCost(`task ${name}`), durationMs, contention);
   }

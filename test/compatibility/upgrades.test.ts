@@ -150,9 +150,9 @@ test('a node serves no rows during an urgent upgrade, which resumes after a kill
   cluster.setApplication(await createHangingApplication(cluster));
   await cluster.restart(node);
   await waitFor('the upgrade hangs', () => cluster.evaluate(node, `return rawget(_G, 'claims') == 2`));
-  expect(
-    await cluster.evaluate(node, `return require('records.releases.refusals').check()`),
-  ).toMatchObject({ code: 'TRY_AGAIN' });
+  expect(await cluster.evaluate(node, `return require('records.releases.refusals').check()`)).toMatchObject({
+    code: 'TRY_AGAIN',
+  });
 
   await cluster.kill(node);
   cluster.setApplication(bundledApplicationDir);

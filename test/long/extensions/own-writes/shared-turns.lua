@@ -7,13 +7,18 @@ local turns = require('records.write.turns')
 local read_clock = clock.monotonic
 local now = read_clock()
 
+--- Returns the parts of a write that turns need. With its deadline, a refused commit queues without waiting.
+---@return any
+local function create_write(id, turn)
+    return {id = id, request = {turn = turn}, expires_at = now}
+end
+
 local function commit(number, step)
     local turn = {
         gateway = step.gateway, claims = {{read = 'row', uses = {1}, changes = {1}}}, seconds = 0.1,
         is_quick = not step.is_slow, has_successors = not step.is_last,
     }
-    -- With this deadline, a refused commit queues without waiting.
-    local write = {id = tostring(number), request = {turn = turn}, expires_at = now}
+    local write = create_write(tostring(number), turn)
     local may_commit, refusal = pcall(turns.respect, write, function()
         turns.check(write)
         return {status = 'ok'}
@@ -38,7 +43,7 @@ local is_done, err = pcall(function()
     -- Lets the remaining turns begin and run out, one by one.
     for _ = 1, 10 do
         now = now + 1
-        turns.respect({request = {}}, function() return {} end)
+        turns.respect(create_write('plain', nil), function() return {} end)
     end
 end)
 rawset(clock, 'monotonic', read_clock)
