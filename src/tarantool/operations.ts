@@ -1,4 +1,3 @@
-import type { TarantoolNode } from './node.js';
 import { toPreviousArguments } from './previous-version.js';
 import type { Reply } from './reply.js';
 
@@ -33,10 +32,11 @@ export type NodeRequest =
 /** Returns the name of the stored function that serves a request. Metrics and traces name a call by it. */
 export const getFunctionName = ({ op }: NodeRequest): string => functionsByOperation[op];
 
+/** The part of a `TarantoolNode` that sends requests. The pages import this file for its types, and cannot have those of the driver. */
+interface Caller {
+  call(functionName: string, args: readonly unknown[], deadlineAt: number): Promise<Reply>;
+}
+
 /** Sends a request to one node. Settles like `TarantoolNode.call`. */
-export const sendRequest = (
-  node: Pick<TarantoolNode, 'call'>,
-  request: NodeRequest,
-  deadlineAt: number,
-): Promise<Reply> =>
+export const sendRequest = (node: Caller, request: NodeRequest, deadlineAt: number): Promise<Reply> =>
   node.call(getFunctionName(request), toPreviousArguments(request) ?? [request], deadlineAt);
