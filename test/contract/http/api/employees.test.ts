@@ -104,7 +104,7 @@ describe('reading', () => {
     ['read: { node: "instance003", consistency: REPLICA }', { kind: 'node', name: 'instance003' }, 'any'],
   ])('the answer comes from where %j says, as fresh as it says', async (read, target, consistency) => {
     await gateway.post(`{ employees${read && `(${read})`} { totalCount nodes { id } } }`);
-    const asked = { target, options: { consistency } };
+    const asked = { target, request: { consistency } };
     expect(gateway.replicaSet.calls).toMatchObject([asked, asked]);
   });
 
