@@ -213,6 +213,6 @@ test('the links and pictures of the manual work, under the policy of the pages',
 
   const { page } = await open(url);
   expect(await page.evaluate('document.images[0].naturalWidth')).toBeGreaterThan(0);
-  await page.getByRole('link', { name: 'label', exact: true }).first().click();
-  expect(await page.locator(':target').textContent()).toBe('Labels');
+  await page.getByRole('link', { name: 'undo', exact: true }).first().click();
+  expect(await page.locator(':target').textContent()).toBe('Undo');
 });
