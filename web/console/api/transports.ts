@@ -1,4 +1,3 @@
-import { createClient as createStreamClient, NetworkError } from 'graphql-sse';
 import { createClient } from 'graphql-ws';
 import { buildAuthorizationHeader, isTokenRejection } from '../../socket-client.js';
 import { fetchWithToken, obtainToken, reportRefusal } from '../../token-renewal.js';
@@ -115,6 +114,9 @@ async function* subscribeOverEventStream<Result>(
   subscription: SubscriptionPayload,
   signal: AbortSignal,
 ): AsyncGenerator<ApiResponse<Result>> {
+  // Few users need this library, so the first view does not load it.
+  const { createClient: createStreamClient, NetworkError } = await import('graphql-sse');
+  signal.throwIfAborted();
   const client = createStreamClient({
     url: `${endpoint.href}/stream`,
     fetchFn: fetchWithToken,
