@@ -106,7 +106,7 @@ interface Run {
   readonly history: History;
   readonly isPipelined: boolean;
   readonly reads: SeenRead[];
-  /** Its start, or the end of its last wait for a turn. */
+  /** When the run began, or last ended a wait for a turn. */
   resumedAt: number;
   /** Undefined until the code has ended, or has had its reads verified. */
   effects: RunEffects | undefined;

@@ -84,7 +84,7 @@ export type NodePageRequest = ScanRequest<readonly unknown[]>;
 /** The reads of one call, how current the node must be, and what the reply must have besides its results. */
 export interface BatchRequest<NodeRead = object> {
   readonly op: 'read';
-  /** Of the gateway's declaration. */
+  /** The hash of the gateway's declaration, by which the node serves the request. */
   readonly hash: string | undefined;
   readonly reads: readonly NodeRead[];
   readonly consistency: Assurance;

@@ -100,7 +100,7 @@ interface ModeKeys extends EncodedWrite {
 /** `ReplicaSet.write` adds the deadline. */
 export interface WriteRequest extends ModeKeys {
   readonly op: 'write';
-  /** Of the gateway's declaration. */
+  /** The hash of the gateway's declaration, by which the node serves the request. */
   readonly hash: string | undefined;
   readonly repeatable_by: string | null;
   /** The idempotency key. */

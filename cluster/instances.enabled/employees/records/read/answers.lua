@@ -64,6 +64,8 @@ local MIN_ADVISED_STEPS = 1000
 local MIN_ADVISED_RELATED_ROWS = 250
 -- The keys of the tables that a meter raises.
 local METER_KEYS = {is_deferred = true, is_timed_out = true, exceeded = true, too_expensive = true}
+-- Rows by id have no limit but their number and their size.
+local UNLIMITED = {rows = math.huge, seconds = math.huge}
 local SLOWED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'A large transaction slows down the counts of this space'}
 
 local function find_row(space, id, meter)
@@ -313,6 +315,14 @@ function answers.build(query, meter, options)
     end
     meter.moment = query.moment or open_moment(query)
     return moments.run(meter.moment, build, query, meter, options)
+end
+
+--- Answers a read of rows by id that no further call can continue.
+---@param query Query
+---@param options AnswerOptions
+---@return Answer
+function answers.build_rows(query, options)
+    return answers.build(query, meters.bounded(UNLIMITED), options)
 end
 
 --- Answers a whole list. If the list does not fit the limits, the answer has `exceeded` instead of a result.

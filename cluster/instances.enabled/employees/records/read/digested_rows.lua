@@ -64,7 +64,8 @@ end
 function digested_rows.read(query, max_bytes)
     local space = query.space
     local ids = query.request.ids
-    if query.coverage ~= nil or space.is_vinyl or #ids > MAX_IDS or query.selection ~= nil or not residuals.matches_all(query.filter) then
+    local needs_tests = query.coverage ~= nil or not residuals.matches_all(query.filter)
+    if needs_tests or query.selection ~= nil or space.is_vinyl or #ids > MAX_IDS then
         return nil
     elseif query.moment ~= nil and query.moment:find_changed(space.indexes[1].handle.space_id) then
         return nil

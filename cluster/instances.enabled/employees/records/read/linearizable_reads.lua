@@ -5,7 +5,6 @@ local calls = require('records.read.calls')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local long_reads = require('records.storage.long_reads')
-local meters = require('records.read.meters')
 
 local linearizable_reads = {}
 
@@ -15,8 +14,6 @@ local LIMITS = {
     -- About 10 ms.
     long = {rows = 10000, seconds = 0.2, bytes = calls.MAX_LIST_BYTES},
 }
--- Rows by id have no limit but their number and their size.
-local UNLIMITED = {rows = math.huge, seconds = math.huge}
 -- Seconds. The gateway retries until the deadline of its request.
 local LOCK_TIMEOUT = 1
 
@@ -28,7 +25,7 @@ local long_read_lock = fiber.channel(1)
 ---@return Answer
 function linearizable_reads.answer(query, length, options)
     if query.kind == 'rows' then
-        return answers.build(query, meters.bounded(UNLIMITED), options)
+        return answers.build_rows(query, options)
     end
 
     local limits = LIMITS[length]

@@ -3,7 +3,6 @@ local answers = require('records.read.answers')
 local calls = require('records.read.calls')
 local digested_rows = require('records.read.digested_rows')
 local digests = require('records.values.digests')
-local meters = require('records.read.meters')
 local queries = require('records.read.queries')
 local validation = require('records.values.validation')
 
@@ -24,15 +23,13 @@ local PARSED_KINDS = {row = 'rows', page = 'page', count = 'count', groups = 'co
 local MAX_EXPECTED_ROWS = 201
 -- The CPU time for one read of serializable code. Its transaction holds up other writes.
 local SERIALIZABLE_SECONDS = 0.1
--- Rows by id have no limit but their number and their size.
-local UNLIMITED = {rows = math.huge, seconds = math.huge}
 
 ---@return TransactionAnswer?
 local function read_rows(query)
     local answer = digested_rows.read(query, calls.BYTES)
     if answer == nil then
         query.digested = {}
-        answer = answers.build(query, meters.bounded(UNLIMITED), {max_bytes = calls.MAX_LIST_BYTES})
+        answer = answers.build_rows(query, {max_bytes = calls.MAX_LIST_BYTES})
         digested_rows.add_digests(answer, query)
     end
     local id_count = #query.request.ids
