@@ -97,6 +97,9 @@ test('the retry of a write gets the stored outcome, in either form', async () =>
 
   const outcome = await send({ presets });
   expect(outcome).toMatchObject({ status: 'ok', rows: [[expect.any(Number), 'Once', 'Worker', 1]] });
+  const readAuthor = `local entry = box.space['records.changes']:select('${space}', {iterator = 'LE', limit = 1})[1]
+    return {entry[8], entry[9]}`;
+  expect(await cluster().evaluate(node, readAuthor)).toEqual(['ann', 'addEmployee']);
   const retry = { ...request, author: ['ann', 'addEmployee'], presets };
   expect(await write(cluster(), node, retry)).toEqual(outcome);
   expect(await send({ presets: { team: 'another hash' } })).toMatchObject({ code: 'IDEMPOTENCY_KEY_REUSED' });
