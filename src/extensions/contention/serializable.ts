@@ -197,6 +197,7 @@ class SerializableCall<T> {
       reads: run.reads,
       refusedReads: run.history.refusedReads,
       isPipelined: run.isPipelined,
+      hasTurn: () => this.#turn.state === 'held',
       before: (read) => this.#queueByGuess(run, read),
       afterRows: (space, stored) => this.#receiveRows(run, space, stored),
     };

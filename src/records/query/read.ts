@@ -209,6 +209,8 @@ export interface ReadLog {
   readonly refusedReads?: readonly SeenRead[];
   /** True if the run gets the values of the commits in flight, so that no other run waits for it. */
   readonly isPipelined?: boolean;
+  /** True if other calls wait for the run, because it holds a turn. */
+  readonly hasTurn?: () => boolean;
   /** Called before each read. If it returns a promise, the read waits for that promise. */
   readonly before: (read: Read) => Promise<unknown> | undefined;
   /** Called with the stored rows of each read of a serializable run. If it returns a promise, the run gets those rows instead. */

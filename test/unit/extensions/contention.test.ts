@@ -200,6 +200,32 @@ test('a call that is timed out during its wait for a turn ends as a conflict', a
   await expect(calling).rejects.toMatchObject({ code: 'CONFLICT' });
 });
 
+test('a repeated run knows that it has a turn, even if it has not waited', async () => {
+  const turnsOfRuns: unknown[] = [];
+  async function loseOnce(log: ReadLog) {
+    await log.before(read);
+    turnsOfRuns.push(log.hasTurn?.());
+    log.reads.push({ read, stepCount: 0, result: turnsOfRuns.length });
+    return {
+      toClaim: () => ({ space: 'employees', uses: new Set([tax]), changes: new Set([tax]) }),
+      async commit() {
+        if (turnsOfRuns.length === 1) throw new ReadsChangedError(read);
+      },
+    };
+  }
+  const observer = { reportConflict() {}, reportTurnWait() {} };
+  const deadlineAt = clock.now() + timeoutMs;
+  await runSerializable(loseOnce, {
+    name: 'raise',
+    idempotencyKey: 'key',
+    contention,
+    clock,
+    deadlineAt,
+    observer,
+  });
+  expect(turnsOfRuns).toEqual([false, true]);
+});
+
 test('ten seconds after a surge on one row, new calls are fast again', async () => {
   const slowWriter = { ...writer, durationMs: 100 };
   void callEvery(50, slowWriter);

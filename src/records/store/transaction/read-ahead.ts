@@ -142,20 +142,17 @@ export class ReadAhead {
   async #fetch(reads: ReadonlyMap<string, Read>, earlierFetch: Promise<void> | undefined): Promise<void> {
     const { log } = this.#options;
     await earlierFetch;
-    let hasTurn = false;
     for (const read of reads.values()) {
       const turn = log.before(read);
-      if (turn === undefined) continue;
       // A row that was read before its turn would be outdated.
-      await turn;
-      hasTurn = true;
+      if (turn !== undefined) await turn;
     }
 
     const isFirst = earlierFetch === undefined;
     if (isFirst && log.isPipelined === true) {
       await this.#readAll(reads);
       await this.#drawExpectedId();
-    } else if (isFirst && hasTurn) {
+    } else if (isFirst && log.hasTurn?.() === true) {
       await Promise.all([this.#drawExpectedId(), this.#readAll(reads)]);
     } else {
       await this.#readAll(reads);
