@@ -1,5 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { OperationError } from '../../../../src/extensions/api.js';
+import type { Refusal } from '../../../../src/extensions/api/database.js';
 import { Pipeline } from '../../../../src/extensions/contention/pipeline.js';
 import { SentValues } from '../../../../src/extensions/contention/sent-values.js';
 import { Row } from '../../../../src/records/model/row.js';
@@ -31,6 +33,7 @@ const operations = `${buildOperations(spaces)}
 export const twoFunctions = mutation({ ...declaration, isolation: 'serializable' }, run, () => null);`;
 
 const run = runScript<'wallets'>;
+const onRefusal = ({ code, constraint }: Refusal) => new OperationError('NAMED', `${code} ${constraint}`);
 
 for (const kind of kinds.filter(({ traits }) => !traits.includes('plain'))) {
   const options = kind.traits.includes('sharded') ? needs('Tarantool 3') : {};
@@ -41,12 +44,14 @@ for (const kind of kinds.filter(({ traits }) => !traits.includes('plain'))) {
       return running;
     };
     let caller: Caller;
+    let stranger: Caller;
 
     beforeAll(async () => {
       const cluster = await kind.start(spaces, keep);
       await writeOperations(cluster.definition.path, operations);
       const gateway = keep(await startWithTokens(cluster, { RATE_LIMIT: '0', REQUEST_TIMEOUT_MS: '30000' }));
       caller = await gateway.as({ sub: 'ann' });
+      stranger = await gateway.as({ sub: 'bob' });
     });
     afterAll(async () => {
       for (const running of started.toReversed()) await running.stop();
@@ -73,6 +78,29 @@ for (const kind of kinds.filter(({ traits }) => !traits.includes('plain'))) {
       expect(result).toBe('paid');
       expect((await Promise.all(deposits)).filter((error) => error !== null)).toEqual([]);
       expect(await readBalance(id)).toBe(deposits.length - 100);
+    });
+
+    test('names the refusal of a blind write, and tells a stranger no more than that the row is missing', async () => {
+      const id = await addWallet();
+      const overfill: Script<'wallets'> = (db) =>
+        db.wallets.update(id, {}, { increment: { balance: 1_000_000 }, onRefusal });
+
+      expect(await run(caller, overfill)).toBe('NAMED: CONSTRAINT_VIOLATED is_plausible');
+      expect(await run(stranger, overfill)).toBe('NAMED: WALLET_NOT_FOUND null');
+      expect(await readBalance(id)).toBe(0);
+    });
+
+    test('is read unchecked under its rule, and a later write causes no second run', async () => {
+      const id = await addWallet();
+      let runCount = 0;
+      const peek: Script<'wallets'> = async (db) => {
+        const wallet = await db.wallets.get(id, { isolation: 'none' });
+        runCount += 1;
+        await run(caller, ({ wallets }) => wallets.update(id, {}, { increment: { balance: 1 } }));
+        return wallet?.['balance'] ?? 'hidden';
+      };
+
+      expect([await run(caller, peek), await run(stranger, peek), runCount]).toEqual([0, 'hidden', 2]);
     });
 
     test('gets each pipelined deposit once, and no response shows a refused deposit', async () => {
