@@ -236,6 +236,23 @@ test('a long read that sorts by a maximum does not scan the related space', asyn
   expect(answer.examined).toBeLessThan(1_000);
 });
 
+test('a long read looks up the totals of one page, and scans for those of a sort', async () => {
+  const derived = [defineTotal({ take: 'sum', field: 'at' })];
+  const list = { kind: 'page', space: 'channels', descending: true, limit: 50, select: ['total'], derived };
+  const page = await explain({ ...list, order: 'id' }, { timeout: 30 });
+  const sorted = await explain({ ...list, order: 'total' }, { timeout: 30 });
+  expect(page.examined).toBeLessThan(1_200);
+  expect(sorted.plan).toContain('scan all messages');
+});
+
+test('a page lists no related rows if most rows match', async () => {
+  const filter = { $related: [{ space: 'channels', by: 'channel_id', filter: { id: { ne: 301 } } }] };
+  const page = { kind: 'page', space: 'messages', order: 'id', descending: true, limit: 400, filter };
+  const answer = await explain(page, { timeout: 30 });
+  expect(answer.results.flat()).toHaveLength(400);
+  expect(answer.examined).toBeLessThan(600);
+});
+
 test('the advice for a total with a filter has the fields of that filter', async () => {
   const total = defineTotal({ take: 'sum', field: 'at', filter: { votes: { eq: 1 } } });
   expect(await explain(readTotals([1], total), { timeout: 30 })).toMatchObject({

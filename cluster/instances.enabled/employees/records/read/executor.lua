@@ -110,11 +110,18 @@ local function keep_if_matching(run, compiled, row)
     return true
 end
 
+-- True if most rows that the scan for a page has read match. The page will then be full before a list of related rows pays off.
+local function is_filling_page(run)
+    return run.query.kind == 'page' and run.best == nil and 2 * #run.collection.rows >= run.row_count
+end
+
 -- Reads the next rows into `run.block`, and returns false if they are the last. A block has at most half as many rows as were read
 -- before it. So the scan passes the end of a page, or of its time, by at most that share, however slow its rows are.
 local function read_block(run, plan)
     local meter = run.meter
-    sources.list_busy_relations(plan.filter, meter)
+    if not is_filling_page(run) then
+        sources.list_busy_relations(plan.filter, meter)
+    end
     run.block = run.block or meter:take_block()
     local steps_left = math.min(run.last_step, meter:get_stop_step()) - meter.steps
     local max_count = math.ceil(math.min(run.row_count / 2, blocks.MAX_ROWS, math.max(1, steps_left)))
@@ -131,6 +138,14 @@ end
 -- planner would never get to its other plans.
 local function should_stop(run, plan)
     return plan.max_steps == nil and run.meter.should_stop
+end
+
+-- Any plan must test the rows of the page, so a trial gets back the steps for its matches. It then costs no rounds if most rows match.
+-- A read with a limit on its examined rows must save its steps for the candidates.
+local function refund_steps(run, steps)
+    if run.query.kind == 'page' and not run.meter:has_limits() then
+        run.last_step = run.last_step + steps
+    end
 end
 
 -- Each function of a kind of scan takes a row or a block, and returns the outcome if the scan ends there.
@@ -150,8 +165,12 @@ function SORTED.take_row(run, plan)
         meter:renew()
     end
 
+    local steps_before = meter.steps
     meter:step()
     local is_match = residuals.matches_all(plan.filter) or filter.examine(plan.filter, row, meter)
+    if is_match then
+        refund_steps(run, meter.steps - steps_before)
+    end
     local is_full = is_match and run.collector.add(run.collection, row, run.query)
     if is_full or should_stop(run, plan) then
         return (finish(run, row))
@@ -160,6 +179,7 @@ function SORTED.take_row(run, plan)
 end
 
 function SORTED.take_block(run, plan)
+    local steps_before = run.meter.steps
     local has_more = read_block(run, plan)
     local block = run.block
     if blocks.cut(block, 0, function(row) return is_before_end(run.query, row) end) then
@@ -168,6 +188,7 @@ function SORTED.take_block(run, plan)
     end
 
     block_filters.keep_matches(block, plan.filter, run.meter)
+    refund_steps(run, (run.meter.steps - steps_before) * block.selection.count / math.max(1, block.count))
     local full_at = block.count > 0 and run.collector.add_block(run.collection, block, run.query, run.meter)
     if full_at then
         return finish(run, cursors.keep(block, full_at, run.meter))
@@ -311,9 +332,9 @@ function METHODS.scan(run, plan)
 
     local meter = run.meter
     run.last_step = meter.steps + (plan.max_steps or math.huge)
-    local last_single_step = math.min(run.last_step, meter.steps + count_single_steps(run, plan, kind) - run.row_count)
+    local last_single_step = meter.steps + count_single_steps(run, plan, kind) - run.row_count
     local outcome
-    while outcome == nil and meter.steps < last_single_step do
+    while outcome == nil and meter.steps < math.min(run.last_step, last_single_step) do
         run.row_count = run.row_count + 1
         outcome = kind.take_row(run, plan)
     end

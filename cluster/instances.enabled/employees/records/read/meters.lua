@@ -162,11 +162,16 @@ function Meter:reserve(bytes)
     return self.reserved_bytes <= MAX_RESERVED_BYTES
 end
 
+--- True if the read counts each row that it examines against a limit.
+function Meter:has_limits()
+    return self.kind == 'bounded' or self.budget ~= nil
+end
+
 --- True if the read may examine more rows of a space than it needs, as a scan in blocks does. A bounded read and a budget count each row,
 --- and a row of vinyl can cost a read from the disk.
 ---@param source {is_vinyl: boolean} A space or an index.
 function Meter:can_read_ahead(source)
-    return self.kind ~= 'bounded' and self.budget == nil and not source.is_vinyl
+    return not self:has_limits() and not source.is_vinyl
 end
 
 --- Returns an empty block (blocks/blocks.lua), which the read has until give_back() or close().

@@ -155,8 +155,7 @@ end
 -- page is full, so after the first round it gets the whole effort, which can save sorting many candidates. That does not apply to a
 -- read with a limit on its examined rows, which must save its steps for the candidates.
 local function count_scan_steps(query, effort, meter)
-    local has_limits = meter.kind == 'bounded' or meter.budget ~= nil
-    if query.kind == 'page' and not has_limits and effort > EFFORTS[1] then
+    if query.kind == 'page' and not meter:has_limits() and effort > EFFORTS[1] then
         return effort
     end
     return effort / 4

@@ -1,8 +1,8 @@
 -- Computes a derived field (read/derived_fields.lua) from the rows of a relation (read/relations.lua) that match its filter. The result
 -- is called a total, also if it is the value of a single row. It depends only on the value of `near`, and is cached by that value.
 --
--- Related rows are looked up, as read/total_plans.lua decides. Once the lookups have cost a good part of a scan, all totals are computed
--- in one scan, as in a hash join.
+-- Related rows are looked up, as read/total_plans.lua decides. Once the lookups have cost about as much as a scan, all totals are computed
+-- in one scan, as in a hash join. A read that will probably need most related rows begins that scan much earlier.
 local arithmetic = require('records.values.arithmetic')
 local block_filters = require('records.read.block_filters')
 local blocks = require('records.blocks.blocks')
@@ -40,7 +40,8 @@ hot_loops.add_module()
 ---@field cache table<any, any> Totals by relations.key_of().
 ---@field cached_bytes integer
 ---@field lookup_steps integer
----@field scan_at_step number The `lookup_steps` at which the scan begins.
+---@field scannable_row_count number The related rows that a scan would read. Infinite if no scan is possible.
+---@field expects_many boolean True for the totals of blocks of rows, and for descendants, which can be most of their space.
 ---@field scanned_row_count integer The related rows that were read, apart from those that a lookup by id or a seek was after.
 ---@field key_row table<integer, any> Stands for a related row in the test of `plan.key_filter`.
 ---@field scanned table<any, any>? After the scan: the totals of the directly related rows, by relations.key_of().
@@ -55,9 +56,9 @@ local NO_VALUES = {}
 local MAX_BYTES = 32 * 2 ^ 20
 local ENTRY_BYTES = 64
 local JSON_BYTES = 2 ^ 16
-local SCANNED_ROWS_PER_STEP = 300
--- A seek costs the same for a list of any length, so only the seeks of most lists, or seeks that pass many rows, cost as much as a scan.
-local SCANNED_ROWS_PER_SEEK_STEP = 5
+-- A scan reads about this many rows in the time of one step of a lookup.
+local SCANNED_ROWS_PER_STEP = 5
+local EARLY_SCANNED_ROWS_PER_STEP = 300
 local MIN_STEPS_BEFORE_SCAN = 200
 
 ---@class Reducer
@@ -132,7 +133,7 @@ local function measure_largest(field)
     return field.type.less == nil and math.huge or ENTRY_BYTES
 end
 
-local function choose_scan_step(total, plan, meter)
+local function count_scannable_rows(total, meter)
     local relation = total.relation
     local fits_memory = count_keys(relation) * measure_largest(total.field) <= MAX_BYTES
     -- A scan would also compute derived values that no result needs. That takes long, and can fail.
@@ -140,8 +141,15 @@ local function choose_scan_step(total, plan, meter)
     if not relations.can_scan(relation, meter) or not fits_memory or reads_derived or total.reference_rule ~= nil then
         return math.huge
     end
-    local rows_per_step = plan.method == 'seek' and SCANNED_ROWS_PER_SEEK_STEP or SCANNED_ROWS_PER_STEP
-    return math.max(MIN_STEPS_BEFORE_SCAN, count_rows(relation.space) / rows_per_step)
+    return count_rows(relation.space)
+end
+
+---@param state TotalState
+local function is_scan_due(state)
+    -- A seek costs the same for a list of any length, so only the seeks of most lists, or seeks that pass many rows, cost as much as a scan.
+    local is_early = state.expects_many and state.plan.method ~= 'seek'
+    local rows_per_step = is_early and EARLY_SCANNED_ROWS_PER_STEP or SCANNED_ROWS_PER_STEP
+    return state.lookup_steps >= math.max(MIN_STEPS_BEFORE_SCAN, state.scannable_row_count / rows_per_step)
 end
 
 ---@param total RelatedTotal
@@ -156,7 +164,8 @@ function related_totals.begin(total, meter)
         cache = {},
         cached_bytes = 0,
         lookup_steps = 0,
-        scan_at_step = choose_scan_step(total, plan, meter),
+        scannable_row_count = count_scannable_rows(total, meter),
+        expects_many = total.relation.is_list == true and total.relation.is_recursive ~= nil,
         scanned_row_count = 0,
         key_row = {},
     }
@@ -293,7 +302,7 @@ end
 
 -- Returns the same as look_up(), in the way that is cheaper by now.
 local function read_directly_related(total, state, value, key)
-    if state.scanned == nil and state.lookup_steps >= state.scan_at_step then
+    if state.scanned == nil and is_scan_due(state) then
         scan(total, state)
     end
     if state.scanned ~= nil then
@@ -381,6 +390,7 @@ end
 
 --- Like compute(), for the selected rows of a block. Returns the totals by position.
 function related_totals.compute_block(total, state, block, selection)
+    state.expects_many = true
     local values = related_values.read(block, selection, total.relation.near)
     local has_all_totals = state.scanned ~= nil and state.edges == nil
     local replace = has_all_totals and take_scanned or find_totals
