@@ -2,7 +2,7 @@
 -- numbers. A change that exceeds the size of a tuple is stored in parts, which log.joined() puts together.
 local garbage = require('records.storage.garbage')
 local log = require('records.changes.log')
-local msgpack = require('msgpack')
+local tuple_fields = require('records.values.tuple_fields')
 local validation = require('records.values.validation')
 local values = require('records.values.values')
 local wire = require('records.values.wire')
@@ -11,6 +11,8 @@ local history = {
     -- The keys that a query can have. `before` is the number of an entry. `from` and `to` are times in milliseconds, both included.
     QUERY = validation.set({'before', 'limit', 'id', 'from', 'to', 'subject', 'operation'}),
 }
+
+local read = tuple_fields.read
 
 -- These limits keep one call within a few milliseconds of Tarantool's thread.
 local MAX_EXAMINED = 1000
@@ -81,14 +83,35 @@ end
 
 -- True if an entry is a change with the time, the subject and the operation that the query asks for.
 local function matches_metadata(entry, query)
-    local at_ms = math.floor(tonumber(entry[AT_MICROSECONDS]) / 1000)
+    local at_ms = math.floor(tonumber(read(entry, AT_MICROSECONDS)) / 1000)
     local is_in_period = (query.from == nil or at_ms >= query.from) and (query.to == nil or at_ms <= query.to)
-    if not is_in_period or entry[KIND] ~= 'change' then
+    if not is_in_period or read(entry, KIND) ~= 'change' then
         return false
     end
-    local matches_subject = query.subject == nil or entry[SUBJECT] == query.subject
-    local matches_operation = query.operation == nil or entry[OPERATION] == query.operation
+    local matches_subject = query.subject == nil or read(entry, SUBJECT) == query.subject
+    local matches_operation = query.operation == nil or read(entry, OPERATION) == query.operation
     return matches_subject and matches_operation
+end
+
+local function has_row(entry, position)
+    local bytes = tuple_fields.locate(entry, position)
+    return bytes ~= nil and not tuple_fields.is_null(bytes)
+end
+
+-- Returns a function that returns the primary key of the row at a position of an entry, as a comparable string. It decodes only the key,
+-- which is several times as fast as decoding the row.
+local function build_key_reader(space, position)
+    local field_paths = {}
+    for _, field in ipairs(space.key) do
+        field_paths[field.number] = ('[%d][%d]'):format(position, field.number)
+    end
+    local row = {}
+    return function(entry)
+        for _, field in ipairs(space.key) do
+            row[field.number] = entry[field_paths[field.number]]
+        end
+        return values.key_of(space.key, row)
+    end
 end
 
 -- Returns the entries before a number, newest first, or the newest entries if `before` is nil. Entries of other spaces can follow.
@@ -100,28 +123,29 @@ local function select_entries(space, before)
     return log.index():select(start_key, {iterator = 'LE', limit = MAX_EXAMINED})
 end
 
--- Returns a function that tests an entry of the log against the query. Its arguments are the entry as a tuple, the same entry as a
--- decoded table, and its size. Its first result is the change for the reply, or nil if the entry does not match. Its second result is
--- the number of bytes that it has examined.
+-- Returns a function that tests an entry of the log against the query. Its first result is the change for the reply, or nil if the entry
+-- does not match. Its second result is the number of bytes that it has examined.
 local function build_matcher(space, query)
     local wanted_key = query.id ~= nil and history.encode_id(space, query.id)
-    local function matches_id(change)
-        return query.id == nil or history.encode_changed_key(space, change) == wanted_key
-    end
+    local read_new_key = build_key_reader(space, NEW_ROW)
+    local read_previous_key = build_key_reader(space, PREVIOUS_ROW)
 
-    return function(tuple, entry, entry_bytes)
+    return function(entry)
+        local bytes = tuple_fields.measure(entry)
         if not matches_metadata(entry, query) then
-            return nil, entry_bytes
-        elseif not log.is_in_parts(entry) then
-            return matches_id(entry) and tuple or nil, entry_bytes
+            return nil, bytes
+        end
+        local read_key = has_row(entry, NEW_ROW) and read_new_key or has_row(entry, PREVIOUS_ROW) and read_previous_key
+        if read_key then
+            return (query.id == nil or read_key(entry) == wanted_key) and entry or nil, bytes
         end
 
-        local joined, joined_bytes = log.joined(tuple)
+        local joined, joined_bytes = log.joined(entry)
         if joined == nil then
             -- The log has already lost some of the parts.
             return nil, 0
         end
-        return matches_id(joined) and joined or nil, joined_bytes
+        return (query.id == nil or history.encode_changed_key(space, joined) == wanted_key) and joined or nil, joined_bytes
     end
 end
 
@@ -137,17 +161,15 @@ function history.search(space, query, oldest)
     local examined_bytes = 0
     local next_before
 
-    for _, tuple in ipairs(select_entries(space, query.before)) do
-        -- Decoding the whole tuple is several times faster than reading single fields.
-        local encoded = msgpack.encode(tuple)
-        local entry = msgpack.decode(encoded)
-        if entry[SPACE] ~= space.name or entry[NUMBER] < oldest then
+    for _, entry in ipairs(select_entries(space, query.before)) do
+        local number = read(entry, NUMBER)
+        if read(entry, SPACE) ~= space.name or number < oldest then
             next_before = nil
             break
         end
-        next_before = entry[NUMBER]
+        next_before = number
 
-        local change, bytes = match(tuple, entry, #encoded)
+        local change, bytes = match(entry)
         if change ~= nil then
             table.insert(changes, change)
             changes_bytes = changes_bytes + bytes
