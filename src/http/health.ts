@@ -2,7 +2,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { Clock } from '../base/clock.js';
 import type { LeadershipState, NodeView, ReplicaSetView } from '../replicaset/view.js';
 import {
-  countServedBuckets,
+  decideWritableShare,
   listAllNodes,
   type ObservedShards,
   listReplicaSetViews,
@@ -64,12 +64,8 @@ export function addHealthRoutes(app: FastifyInstance, options: HealthOptions): v
 /** Returns `ready`, or the state of the first shard without a leader. */
 function decideReadiness(shards: ObservedShards): 'ready' | LeadershipState {
   const leaderlessShard = listReplicaSetViews(shards).find(({ leader }) => leader === null);
-  if (leaderlessShard === undefined) return 'ready';
-
-  // A shard without buckets needs no leader, so it is enough if the other shards serve all buckets. Without sharding,
-  // `bucketCount` is null, and the comparison is false.
-  const servesAllBuckets = countServedBuckets(shards) === shards.bucketCount;
-  return servesAllBuckets ? 'ready' : leaderlessShard.state;
+  if (leaderlessShard === undefined || decideWritableShare(shards) === 'all') return 'ready';
+  return leaderlessShard.state;
 }
 
 function describeCluster(shards: ObservedShards): object {

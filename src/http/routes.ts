@@ -24,6 +24,7 @@ import { RequestPacer } from './request-pacer.js';
 import { addSecurityHeaders } from './security-headers.js';
 import type { HttpSettings } from './settings.js';
 import { addTaskRoutes, type ConsoleTasks, tasksPath } from './tasks-route.js';
+import { addWriteStatusRoute } from './write-status-route.js';
 
 export const graphqlPath = '/graphql';
 const streamPath = '/graphql/stream';
@@ -73,9 +74,10 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   // HTTP connections have a separate limiter, so that they cannot use up the limit of WebSockets and event streams.
   const limiter = new ConnectionLimiter(options.maxConnectionsPerSubject);
   limitHttpConnections(app, { unreadTimeoutMs, limiter });
+  const isOutdated = () => areRulesReplaced(options.shards, api.current.spaces);
   addHealthRoutes(app, {
     ...options,
-    isOutdated: () => areRulesReplaced(options.shards, api.current.spaces),
+    isOutdated,
     seesCluster: (request) => hasPermission(request, 'cluster:read', { authenticator, api }),
   });
 
@@ -94,6 +96,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
     // A gateway that runs local nodes reloads its schema whenever a file of the project is saved.
     isReloadable: localNodes !== null,
   });
+  if (options.pages.length > 0) addWriteStatusRoute(app, { shards: options.shards, isOutdated });
   if (options.pages.includes('console')) addDenialsRoute(app, options);
   if (localNodes !== null) addLocalNodeRoutes(app, localNodes, options);
   if (options.developmentTokens && options.pages.length > 0)

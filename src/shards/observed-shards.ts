@@ -34,6 +34,17 @@ export function countServedBuckets(shards: ObservedShards): number {
   return count;
 }
 
+/** Returns how many of the rows have a writable leader. */
+export function decideWritableShare(shards: ObservedShards): 'all' | 'some' | 'none' {
+  if (listReplicaSetViews(shards).every(({ leader }) => leader !== null)) return 'all';
+
+  // A shard without buckets needs no leader, so it is enough if the other shards serve all buckets. Without sharding, no bucket is
+  // served, and `bucketCount` is null.
+  const servedBuckets = countServedBuckets(shards);
+  if (servedBuckets === shards.bucketCount) return 'all';
+  return servedBuckets === 0 ? 'none' : 'some';
+}
+
 /** Resolves when each shard has had a view that satisfies `condition`. Rejects with the reason of the signal. */
 export async function waitForViews(
   { all }: Pick<ObservedShards, 'all'>,

@@ -2,6 +2,7 @@ import { fastify } from 'fastify';
 import { expect, test } from 'vitest';
 import { systemClock } from '../../../src/base/clock.js';
 import { addHealthRoutes } from '../../../src/http/health.js';
+import { addWriteStatusRoute } from '../../../src/http/write-status-route.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 
 const requestTimeoutMs = 60_000;
@@ -36,6 +37,7 @@ async function probe(path: string, all: readonly FakeShard[]) {
     isOutdated: () => false,
     seesCluster: async () => true,
   });
+  addWriteStatusRoute(app, { shards, isOutdated: () => false });
   const response = await app.inject(path);
   await app.close();
   return response;
@@ -59,4 +61,14 @@ test('/readyz has the state of each shard', async () => {
       { name: 'b', state: 'no-quorum', term: 1 },
     ],
   });
+});
+
+test.each([
+  ['all', [shardWith('a', 15), shardWith('b', 15)]],
+  ['all', [dead(shardWith('a', 0)), shardWith('b', 30)]],
+  ['some', [dead(shardWith('a', 15)), shardWith('b', 15)]],
+  ['none', [dead(shardWith('a', 30)), shardWith('b', 0)]],
+])('the pages learn that %s rows are writable, and nothing else', async (writable, all) => {
+  const response = await probe('/write-status.json', all);
+  expect([response.statusCode, response.json()]).toEqual([200, { writable }]);
 });

@@ -1,0 +1,71 @@
+/* Tells the console and the editors whether writes can happen now. Needs no permission. */
+
+import { sleep } from '../src/client/time.js';
+import { toGatewayUrl } from './gateway-url.js';
+
+/** Why writes cannot happen. `partial` means that some shards still accept writes. */
+export type WriteOutage = 'database' | 'partial' | 'gateway';
+
+/** An idle gateway polls its nodes at the same rate. */
+const pollIntervalMs = 1_000;
+/** A shorter outage is an ordinary failover, which only delays requests. */
+const outagePollIntervalMs = 500;
+/** The route reads memory only, so a gateway that needs longer serves no write either. */
+const timeoutMs = 5_000;
+
+const waitingAdvice = 'A request waits, and fails if that takes too long. This page recovers by itself.';
+
+/** What a page says during an outage. */
+export const writeOutageTexts: Readonly<Record<WriteOutage, { headline: string; details: string }>> = {
+  database: {
+    headline: 'Writes cannot happen now.',
+    details: `The database is unavailable. ${waitingAdvice}`,
+  },
+  partial: {
+    headline: 'Some writes cannot happen now.',
+    details: `A part of the database is unavailable. ${waitingAdvice}`,
+  },
+  gateway: {
+    headline: 'Writes cannot happen now.',
+    details: 'The gateway does not respond. This page recovers by itself.',
+  },
+};
+
+/**
+ * Polls while the tab is visible, until the signal aborts. Calls `onChange` when two polls in a row have found an outage, when its
+ * kind changes, and with null when it is over.
+ */
+export async function watchWriteOutage(
+  onChange: (outage: WriteOutage | null) => void,
+  signal?: AbortSignal,
+): Promise<void> {
+  let lastFound: WriteOutage | null = null;
+  let reported: WriteOutage | null = null;
+
+  for (;;) {
+    const found: WriteOutage | null = document.hidden ? lastFound : await pollWriteOutage();
+    if (signal?.aborted === true) return;
+
+    const confirmed = lastFound === null ? null : found;
+    if (confirmed !== reported) onChange(confirmed);
+    reported = confirmed;
+    lastFound = found;
+    await sleep(found === null ? pollIntervalMs : outagePollIntervalMs);
+  }
+}
+
+/** Resolves to null if writes can happen, and also if a proxy refuses the path, which says nothing about writes. */
+async function pollWriteOutage(): Promise<WriteOutage | null> {
+  try {
+    const response = await fetch(toGatewayUrl('write-status.json'), {
+      signal: AbortSignal.timeout(timeoutMs),
+    });
+    if (!response.ok) return response.status >= 500 ? 'gateway' : null;
+
+    const { writable }: { writable: 'all' | 'some' | 'none' } = await response.json();
+    if (writable === 'all') return null;
+    return writable === 'some' ? 'partial' : 'database';
+  } catch {
+    return 'gateway';
+  }
+}
