@@ -3,6 +3,7 @@ import { buildSchemaSync, getMetadataStorage, type BuildSchemaOptions, type PubS
 import { subgraphPermission } from '../auth/field-permissions.js';
 import { runAtOnce, runInSlices, type SlicedWork } from '../base/slices.js';
 import { printArchiveTypes } from '../leadership/archive.type.js';
+import { printCauseTypes } from '../leadership/cause.type.js';
 import { printHealthTypes } from '../leadership/health.type.js';
 import { LeadershipResolver } from '../leadership/leadership.resolver.js';
 import { TopologySnapshot } from '../leadership/leadership.type.js';
@@ -112,7 +113,8 @@ function listProjectTypeNames(spaces: readonly Space[], operations: readonly Cus
 function addMonitoringTypes(draft: SchemaDraft): void {
   const names = new NameRegistry(draft);
   const allocateName = (wantedName: string) => names.allocate(wantedName, { meaning: wantedName });
-  const typeDefs = printHealthTypes(allocateName) + printArchiveTypes(allocateName);
+  const typeDefs =
+    printHealthTypes(allocateName) + printCauseTypes(allocateName) + printArchiveTypes(allocateName);
   draft.add([{ typeDefs }]);
 }
 

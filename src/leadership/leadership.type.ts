@@ -4,6 +4,7 @@
  */
 import { GraphQLDateTime } from 'graphql-scalars';
 import { Extensions, Field, Int, ObjectType, registerEnumType } from 'type-graphql';
+import type { CauseValue } from './cause.type.js';
 import type { SicknessReasonValue } from './health.type.js';
 import { ClusterNode, Topology } from './topology.type.js';
 
@@ -19,7 +20,9 @@ registerEnumType(LeadershipChangeKind, {
       description:
         'A leader is available and accepts writes. `isElection` tells whether the leader is newly elected.',
     },
-    LOST: { description: 'The leader has become unavailable.' },
+    LOST: {
+      description: 'The leader has become unavailable. Comes before each ELECTED that follows a failure.',
+    },
   },
 });
 
@@ -41,7 +44,10 @@ export class LeadershipChange {
   @Field(() => LeadershipChangeKind)
   readonly kind!: LeadershipChangeKind;
 
-  @Field(() => Int, { description: 'The election term: a number that increases with each election.' })
+  @Field(() => Int, {
+    description:
+      'The election term: a number that increases with each election. For LOST: the term that `previousLeader` has led.',
+  })
   readonly term!: number;
 
   @Field(() => ClusterNode, {
@@ -64,7 +70,7 @@ export class LeadershipChange {
   @Field(() => Int, {
     nullable: true,
     description:
-      'Milliseconds without a leader: for ELECTED, until this leader became available; for CURRENT, since the leader was lost. ' +
+      'Milliseconds without a leader, from when `previousLeader` stopped serving writes, which can be before LOST: for ELECTED, until this leader became available; for CURRENT, until now. ' +
       'Null for LOST, for CURRENT with a leader, and if the time is unknown.',
   })
   readonly leaderlessMs!: number | null;
@@ -82,6 +88,9 @@ export class LeadershipChange {
       'The name of the node through which the gateway reaches `leader` after this change (a detour). Null if the connection is direct.',
   })
   readonly via!: string | null;
+
+  /** Why `previousLeader` has stopped leading, or null. The field has no decorator, because cause.type.ts adds it to the schema. */
+  readonly cause!: CauseValue | null;
 
   /** Why `previousLeader` has resigned, or null. The field has no decorator, because health.type.ts adds it to the schema. */
   readonly reason!: SicknessReasonValue | null;

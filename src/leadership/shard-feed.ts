@@ -5,6 +5,7 @@ import { maxHistory } from '../replicaset/tracker.js';
 import type { LeadershipEvent } from '../replicaset/view.js';
 import type { Shard, Shards } from '../shards/shards.js';
 import { createBroadcaster, type SubscribeToBroadcast } from './broadcaster.js';
+import { causeEnumValues, type CauseValue } from './cause.type.js';
 import { conflate } from './conflate.js';
 import { isElection } from './elections.js';
 import { toReasonValue } from './health.js';
@@ -105,6 +106,7 @@ function toLeadershipChange(event: LeadershipEvent, { observer, shardName }: Fee
     previousLeader: findClusterNode(event.previousLeader, view),
     isElection: isElection(event, history),
     via: event.via ?? null,
+    cause: toCauseValue(event.cause),
     reason: toReasonValue(event.reason),
   };
 }
@@ -115,10 +117,10 @@ function describeCurrentLeadership({ observer, shardName }: FeedSource, now: Dat
   const leader = findClusterNode(view.leader, view);
 
   const lastEvent = history.at(-1);
-  const hasLostLeader = view.leader === null && lastEvent?.kind === 'LOST';
-  const leaderlessMs = hasLostLeader ? Math.max(0, now.getTime() - lastEvent.at.getTime()) : null;
+  const leaderlessMs =
+    view.leader === null && lastEvent?.kind === 'LOST' ? measureLeaderlessMs(lastEvent, now) : null;
 
-  // Only a loss or an election has the reason why the previous leader has resigned. A later reconnect to the same leader lacks it.
+  // Only a loss or an election tells why the previous leader has stopped leading. A later reconnect to the same leader does not.
   const lastLossOrElection = history.findLast((event) => event.kind === 'LOST' || isElection(event, history));
 
   return {
@@ -132,9 +134,16 @@ function describeCurrentLeadership({ observer, shardName }: FeedSource, now: Dat
     leaderlessMs,
     isElection: false,
     via: leader?.via ?? null,
+    cause: toCauseValue(lastLossOrElection?.cause),
     reason: toReasonValue(lastLossOrElection?.reason),
   };
 }
+
+const measureLeaderlessMs = ({ at, unnoticedMs = 0 }: LeadershipEvent, now: Date): number =>
+  unnoticedMs + Math.max(0, now.getTime() - at.getTime());
+
+const toCauseValue = (cause: LeadershipEvent['cause']): CauseValue | null =>
+  cause === undefined ? null : causeEnumValues[cause];
 
 /**
  * Calls `onChange` with each changed topology, until the returned function is called. Every poll makes a new view, so topologies are

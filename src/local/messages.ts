@@ -4,7 +4,7 @@ import { OperatorError } from '../base/errors.js';
 import { pageNames, type PageName } from '../http/pages/page-names.js';
 import { isElection } from '../leadership/elections.js';
 import type { ErrorLine } from '../observability/log.js';
-import type { LeadershipEvent, ReplicaSetView } from '../replicaset/view.js';
+import { describeLossCause, type LeadershipEvent, type ReplicaSetView } from '../replicaset/view.js';
 import { describeSicknessReason } from '../tarantool/health-text.js';
 import { type ReportedDeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
 import { needsRelease, stoppedBuildAdvice } from '../tarantool/rebuild-progress.js';
@@ -191,11 +191,12 @@ export function describeLeadershipChange(
   event: LeadershipEvent,
   history: readonly LeadershipEvent[],
 ): string {
-  const { kind, leader, previousLeader, term, leaderlessMs, reason, via } = event;
-  // `reason` is set if the previous leader has resigned. `via` is a node that relays the gateway's calls to the leader.
-  const cause = reason === undefined ? '' : `; ${previousLeader} had ${describeSicknessReason(reason)}`;
-  if (kind === 'LOST') return `Lost leader ${previousLeader}${cause}`;
+  const { kind, leader, previousLeader, term, leaderlessMs, via } = event;
+  const explanation = explainLeadershipChange(event);
+  if (kind === 'LOST') return `Lost leader ${previousLeader}: it ${explanation}`;
 
+  const cause = explanation === null ? '' : `: ${previousLeader} ${explanation}`;
+  // `via` is a node that relays the gateway's calls to the leader.
   const detour = via === undefined ? '' : `, reached through ${via}`;
   const outage = leaderlessMs === null ? '' : `, after ${leaderlessMs} ms without a leader`;
   if (isElection(event, history)) return `New leader ${leader}, term ${term}${detour}${outage}${cause}`;
@@ -204,4 +205,10 @@ export function describeLeadershipChange(
   // `leaderlessMs` is 0 if only the route has changed, which is no outage.
   const nonzeroOutage = leaderlessMs === 0 ? '' : outage;
   return `Same leader ${leader}, term ${term}${route}${nonzeroOutage}`;
+}
+
+/** Returns a phrase that completes "The previous leader …"; null for the first leader, and for a new route. */
+function explainLeadershipChange({ cause, reason }: LeadershipEvent): string | null {
+  if (reason !== undefined) return `resigned because of ${describeSicknessReason(reason)}`;
+  return cause === undefined ? null : describeLossCause(cause);
 }

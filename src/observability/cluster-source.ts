@@ -69,10 +69,29 @@ type NumberFields<Name extends string> = Readonly<Record<Name, number>>;
 export const sicknessReasons = ['slow-disk', 'starved'] as const;
 type SicknessReason = (typeof sicknessReasons)[number];
 
+/** Why a node has stopped leading. src/leadership/cause.type.ts describes each cause. */
+export const leadershipChangeCauses = [
+  'died',
+  'silent',
+  'quorum-lost',
+  'resigned',
+  'shut-down',
+  'transferred',
+] as const;
+export type LeadershipChangeCause = (typeof leadershipChangeCauses)[number];
+
+/** True if an operator has asked for the change, which is then no failure. */
+export const isPlannedCause = (cause: LeadershipChangeCause): boolean =>
+  cause === 'transferred' || cause === 'shut-down';
+
+/** See `LeadershipEvent` in src/replicaset/view.ts. */
 export interface ObservedLeadershipEvent {
   readonly kind: 'ELECTED' | 'LOST';
-  /** Why the previous leader has resigned. Absent if there was no resignation. */
-  readonly reason?: SicknessReason | undefined;
+  readonly term: number;
+  readonly leader: string | null;
+  readonly leaderlessMs: number | null;
+  readonly unnoticedMs?: number | undefined;
+  readonly cause?: LeadershipChangeCause | undefined;
 }
 
 /** See `NodeHealth` in src/tarantool/node-health.ts. */
@@ -110,7 +129,6 @@ export interface ObservedNode {
     } | null;
     readonly disk?: NumberFields<'free' | 'needed'> | undefined;
     readonly archive?: ObservedArchive | undefined;
-    readonly handoverTerm?: number | undefined;
     readonly packageVersion?: string | undefined;
     readonly declaration?:
       | {

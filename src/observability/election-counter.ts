@@ -1,12 +1,17 @@
 import type { Clock } from '../base/clock.js';
-import type { ObservedLeadershipEvent, ReplicaSetSource } from './cluster-source.js';
+import {
+  type LeadershipChangeCause,
+  leadershipChangeCauses,
+  type ObservedLeadershipEvent,
+  type ReplicaSetSource,
+} from './cluster-source.js';
 
 /** What this gateway has observed about the leadership of one replica set. */
 export interface ElectionCounter {
   /** The number of lost leaders and of elected leaders. */
   readonly changes: Readonly<Record<ObservedLeadershipEvent['kind'], number>>;
-  /** Returns the number of unplanned elections: after a leader has failed, or has resigned because it was unhealthy. */
-  readonly getFailoverCount: () => number;
+  /** The number of elections, by why the previous leader has stopped leading. Has an entry for each cause. */
+  readonly electionsByCause: ReadonlyMap<LeadershipChangeCause, number>;
   /** Returns the total time without a leader, up to now. */
   readonly getLeaderlessMs: () => number;
   readonly stop: () => void;
@@ -18,7 +23,7 @@ export function countElections(
   clock: Clock,
 ): ElectionCounter {
   const changes = { LOST: 0, ELECTED: 0 };
-  let failoverCount = 0;
+  const electionsByCause = new Map(leadershipChangeCauses.map((cause) => [cause, 0]));
   let knownLeader = replicaSet.view.leader;
   /** The last Raft term that had a leader; null before the first leader. */
   let lastLedTerm = knownLeader === null ? null : replicaSet.view.term;
@@ -31,46 +36,36 @@ export function countElections(
     return earlierLeaderlessMs + currentPeriodMs;
   }
 
-  function countEvent(event: ObservedLeadershipEvent): void {
-    const { leader, term } = replicaSet.view;
+  function countEvent({
+    kind,
+    leader,
+    term,
+    cause,
+    leaderlessMs,
+    unnoticedMs = 0,
+  }: ObservedLeadershipEvent): void {
     // ELECTED is also emitted when the gateway only reaches the same leader by another route.
-    const isRouteChange = event.kind === 'ELECTED' && leader === knownLeader && term === lastLedTerm;
+    const isRouteChange = kind === 'ELECTED' && leader === knownLeader && term === lastLedTerm;
     if (isRouteChange) return;
 
     knownLeader = leader;
-    changes[event.kind] += 1;
-    earlierLeaderlessMs = getLeaderlessMs();
-    if (event.kind === 'LOST') {
-      leaderlessSince = clock.now();
+    changes[kind] += 1;
+    if (kind === 'LOST') {
+      leaderlessSince = clock.now() - unnoticedMs;
       return;
     }
 
+    // A planned change can come without a loss. A counter must not fall below what a scrape has already read.
+    earlierLeaderlessMs = Math.max(getLeaderlessMs(), earlierLeaderlessMs + (leaderlessMs ?? 0));
     leaderlessSince = null;
-    if (lastLedTerm !== null && isFailover(event, replicaSet.view, lastLedTerm)) failoverCount += 1;
+
+    // Without a newer term there was no election: the gateway has only reconnected to the leader, or the nodes were restored.
+    const isElection = lastLedTerm !== null && term > lastLedTerm;
+    if (isElection && cause !== undefined)
+      electionsByCause.set(cause, (electionsByCause.get(cause) ?? 0) + 1);
     lastLedTerm = term;
   }
 
   const stop = replicaSet.onLeadership(countEvent, { isBackground: true });
-  return { changes, getFailoverCount: () => failoverCount, getLeaderlessMs, stop };
-}
-
-/** True if the leader of `previousTerm` was replaced because it failed or resigned. */
-function isFailover(
-  election: ObservedLeadershipEvent,
-  view: ReplicaSetSource['view'],
-  previousTerm: number,
-): boolean {
-  // An event has a reason only if the previous leader has resigned.
-  const hasResigned = election.reason !== undefined && view.term !== previousTerm;
-  if (hasResigned) return true;
-
-  // Without a newer term there was no election: the gateway has only reconnected to the leader.
-  if (view.term <= previousTerm) return false;
-
-  // A planned change is no failover. Before a transfer of leadership or a shutdown, the leader notifies the other nodes, and
-  // they report the term of that leader as `handoverTerm`.
-  const wasAnnounced = view.nodes.some(
-    ({ status }) => status?.handoverTerm !== undefined && status.handoverTerm >= previousTerm,
-  );
-  return !wasAnnounced;
+  return { changes, electionsByCause, getLeaderlessMs, stop };
 }

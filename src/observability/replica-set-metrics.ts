@@ -1,11 +1,12 @@
 import type { Registry } from 'prom-client';
 import type { Clock } from '../base/clock.js';
-import type {
-  ClusterSource,
-  ObservedArchive,
-  ObservedNode,
-  ReplicaSetSource,
-  ShardLabel,
+import {
+  isPlannedCause,
+  type ClusterSource,
+  type ObservedArchive,
+  type ObservedNode,
+  type ReplicaSetSource,
+  type ShardLabel,
 } from './cluster-source.js';
 import { countElections, type ElectionCounter } from './election-counter.js';
 import { healthMetrics } from './health-metrics.js';
@@ -120,7 +121,17 @@ const metrics: readonly ReplicaSetMetric[] = [
   {
     name: 'failovers_total',
     help: 'Elections that this gateway saw after a leader failed or resigned: not after a transfer or a shutdown',
-    read: (_, { elections }) => [{ value: elections.getFailoverCount() }],
+    read: (_, { elections }) => {
+      const unplanned = [...elections.electionsByCause].filter(([cause]) => !isPlannedCause(cause));
+      return [{ value: unplanned.reduce((sum, [, count]) => sum + count, 0) }];
+    },
+  },
+  {
+    name: 'elections_total',
+    help: 'Elections that this gateway saw, by why the previous leader stopped leading',
+    labelNames: ['cause'],
+    read: (_, { elections }) =>
+      [...elections.electionsByCause].map(([cause, count]) => ({ value: count, labels: { cause } })),
   },
   {
     name: 'leaderless_seconds_total',

@@ -9,7 +9,7 @@ import { NodeError } from '../tarantool/errors.js';
 import { parseNodeStatus, type NodeStatus } from '../tarantool/node-status.js';
 import type { NodePhase, TarantoolNode } from '../tarantool/node.js';
 import { sendRequest } from '../tarantool/operations.js';
-import type { Observation } from './reducer.js';
+import type { Observation } from './observation.js';
 import type { ReplicaSetTracker } from './tracker.js';
 
 /** A connection that only polls use, so that no poll queues behind a large result. */
@@ -173,16 +173,18 @@ class PollLoop {
 
   /** Reports the node as unreachable after a refused or broken connection. The result of a poll in flight is ignored. */
   #onDisconnect(reason: NodeError): void {
+    const wasPolling = this.#state.state === 'polling';
     if (this.#state.state === 'idle') clearTimeout(this.#state.timer);
     this.#state = { state: 'disconnected' };
 
-    const { onObservation, revision } = this.#options;
+    const { clock, onObservation, revision } = this.#options;
     onObservation({
       kind: 'unreachable',
       node: this.#connection.name,
       asOf: revision(),
       problem: explainOpenFileLimit(reason) ?? reason.message,
-      ...(reason.code === 'ACCESS_DENIED' && { refusesPassword: true }),
+      ...(wasPolling && { waitedMs: clock.now() - this.#lastPollStartedAt }),
+      ...(reason.code === 'ACCESS_DENIED' ? { refusesPassword: true } : { isDisconnected: true }),
     });
   }
 
@@ -198,7 +200,7 @@ class PollLoop {
     // The connection may have broken, or the loop may have been stopped, during the poll.
     if (this.#state !== polling) return;
 
-    onObservation(observation);
+    onObservation({ ...observation, waitedMs: clock.now() - this.#lastPollStartedAt });
     // The listener can have stopped this loop.
     if (this.#state !== polling) return;
     this.#schedule(polling.pollsAgain ? 0 : this.#msUntilNextPoll());

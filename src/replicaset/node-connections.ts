@@ -3,6 +3,7 @@ import type { Clock } from '../base/clock.js';
 import { TarantoolNode, type TarantoolNodeOptions } from '../tarantool/node.js';
 import { Tunnel } from '../tarantool/tunnel.js';
 import { ActivityTracker } from './activity-tracker.js';
+import { hasLeaderChanged } from './leadership-events.js';
 import { Monitor, type PollFields } from './monitor.js';
 import { MemberRoutes } from './routes/member-routes.js';
 import { Route, type NodeConnection, type RouteOptions } from './routes/route.js';
@@ -66,7 +67,7 @@ export class NodeConnections {
     for (const address of nodes) this.#addMember(address);
 
     this.#renewConnectionsWhenUnreachable();
-    tracker.onLeadership(() => this.monitor.wakeAll());
+    this.#pollAllWhenLeaderChanges();
   }
 
   start(): void {
@@ -107,6 +108,15 @@ export class NodeConnections {
       for (const name of findNewlyUnreachable(previousView, view)) {
         this.requestConnections.get(name)?.renew('The node is unreachable');
       }
+      previousView = view;
+    });
+  }
+
+  /** Follows the view and not the events, because the event for a loss can wait for these polls. */
+  #pollAllWhenLeaderChanges(): void {
+    let previousView = this.#tracker.view;
+    this.#tracker.onView((view) => {
+      if (hasLeaderChanged(previousView, view)) this.monitor.wakeAll();
       previousView = view;
     });
   }

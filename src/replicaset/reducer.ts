@@ -1,6 +1,6 @@
 /**
  * Computes the view of a replica set (the status of each node, and which node leads) from observations, such as the results of
- * status polls. Each step returns the next state, and an event if leadership has changed. Pure: no clock, no IO, no timer.
+ * status polls. Each step returns the next state, and events if leadership has changed. Pure: no clock, no IO, no timer.
  *
  * | state | entered when | left when |
  * | --- | --- | --- |
@@ -17,7 +17,7 @@
  * A request that times out changes nothing here. A node that is silent for a whole poll timeout is `unreachable` although
  * its connection is open: if it was the leader, the other nodes have replaced it by then, or are about to.
  */
-import type { NodeClocks, NodeStatus } from '../tarantool/node-status.js';
+import type { NodeClocks } from '../tarantool/node-status.js';
 import { reduceDeclarationProblems } from './declaration-problems.js';
 import {
   addRejection,
@@ -29,31 +29,10 @@ import {
   type ElectionMemory,
   type Leadership,
 } from './leadership.js';
-import { createLeadershipEvent, hasLeaderChanged } from './leadership-events.js';
+import { hasLeaderChanged, type LeadershipPhase, reduceLeadershipPhase } from './leadership-events.js';
+import type { Observation, ObservationTime } from './observation.js';
 import { addBoots, isReplaced, type KnownBoots } from './replacement.js';
 import type { LeadershipEvent, ReplicaSetMember, NodeView, ReplicaSetView } from './view.js';
-
-/**
- * One fact about one node. `asOf` is the revision of the state when the poll or write was sent.
- *
- * | kind | meaning |
- * | --- | --- |
- * | `answered` | the node sent its status, directly or through the node `via` |
- * | `unreachable` | its connection is refused or broken, or it was silent for a whole poll timeout |
- * | `refused` | it rejected a write as read-only, so it did not lead at that moment |
- */
-export type Observation = { readonly node: string; readonly asOf: number } & (
-  | { readonly kind: 'answered'; readonly status: NodeStatus; readonly via?: string | undefined }
-  | { readonly kind: 'unreachable'; readonly problem: string; readonly refusesPassword?: true }
-  | { readonly kind: 'refused'; readonly reason: string }
-);
-
-/** The time of an observation, on both clocks. */
-export interface ObservationTime {
-  /** Monotonic milliseconds. */
-  readonly now: number;
-  readonly date: Date;
-}
 
 /** The view, and what only the reducer needs. Immutable. */
 export interface ReplicaSetState {
@@ -64,8 +43,7 @@ export interface ReplicaSetState {
   readonly revisionByNode: ReadonlyMap<string, number>;
   /** The first leader of the current term, even if it was lost since; null if the term has had no leader. */
   readonly leaderOfTerm: string | null;
-  /** The term of the last leader before the current observation; 0 before the first one. */
-  readonly lastLedTerm: number;
+  readonly leadershipPhase: LeadershipPhase;
   /** For how long a leader is distrusted because it has rejected writes; null if no leader has done so. */
   readonly claimBackoff: ClaimBackoff | null;
   /** The boot id that each node had when the gateway learned the term or its leader. A node with another boot id has restarted since. */
@@ -79,7 +57,7 @@ export interface ReplicaSetState {
 /** The result of one step. `state` is the unchanged input if the observation was dropped. */
 export interface ReplicaSetReduction {
   readonly state: ReplicaSetState;
-  readonly event: LeadershipEvent | null;
+  readonly events: readonly LeadershipEvent[];
 }
 
 export function createReplicaSetState(nodes: readonly ReplicaSetMember[], date: Date): ReplicaSetState {
@@ -96,7 +74,7 @@ export function createReplicaSetState(nodes: readonly ReplicaSetMember[], date: 
     revision: 0,
     revisionByNode: new Map(),
     leaderOfTerm: null,
-    lastLedTerm: 0,
+    leadershipPhase: { phase: 'starting' },
     claimBackoff: null,
     boots: new Map(),
     leaderChangedAt: null,
@@ -140,7 +118,7 @@ export function changeMembers(
     }
   }
 
-  return reduceLeadership({ ...state, revision, revisionByNode }, nodes, moment);
+  return reduceLeadership({ ...state, revision, revisionByNode }, nodes, { observation: null, moment });
 }
 
 /** Applies one observation, unless it is stale or its node is unknown. */
@@ -152,10 +130,10 @@ export function reduceReplicaSet(
   const oldNode = state.view.nodes.find((node) => node.name === observation.node);
   const lastObservedRevision = state.revisionByNode.get(observation.node) ?? 0;
   const isStale = observation.asOf < lastObservedRevision;
-  if (oldNode === undefined || isStale) return { state, event: null };
+  if (oldNode === undefined || isStale) return { state, events: [] };
 
   const newNode = reduceNode(oldNode, observation, moment);
-  if (newNode === null) return { state, event: null };
+  if (newNode === null) return { state, events: [] };
 
   let { claimBackoff } = state;
   if (observation.kind === 'refused' && oldNode.status !== null) {
@@ -165,7 +143,10 @@ export function reduceReplicaSet(
   const nodes = state.view.nodes.map((node) => (node === oldNode ? newNode : node));
   const revision = state.revision + 1;
   const revisionByNode = new Map(state.revisionByNode).set(newNode.name, revision);
-  return reduceLeadership({ ...state, revision, revisionByNode, claimBackoff }, nodes, moment);
+  return reduceLeadership({ ...state, revision, revisionByNode, claimBackoff }, nodes, {
+    observation,
+    moment,
+  });
 }
 
 /** Returns the node after an observation, or null if the observation changes nothing. */
@@ -213,23 +194,19 @@ const compareClocks = ({ monotonicMs, wallMs }: NodeClocks, { now, date }: Obser
   wallMs: wallMs - date.getTime(),
 });
 
-/** Returns the state with the updated `nodes` and their leader, and the event that announces a change. */
+/** Returns the state with the updated `nodes` and their leader, and the events that announce a change. */
 function reduceLeadership(
   state: ReplicaSetState,
   nodes: readonly NodeView[],
-  moment: ObservationTime,
+  { observation, moment }: { readonly observation: Observation | null; readonly moment: ObservationTime },
 ): ReplicaSetReduction {
   const nextState = computeNextState(state, nodes, moment);
-  const event = createLeadershipEvent({
-    before: state.view,
-    after: nextState.view,
-    sequence: state.sequence + 1,
-    previousLeaderTerm: nextState.lastLedTerm,
-    leaderlessMs: measureLeaderlessMs(state, moment.now),
-  });
+  const transition = { before: state.view, after: nextState.view, observation, moment };
+  const change = reduceLeadershipPhase(state.leadershipPhase, transition);
 
-  if (event === null) return { state: nextState, event };
-  return { state: { ...nextState, sequence: event.sequence }, event };
+  const events = change.events.map((event, index) => ({ ...event, sequence: state.sequence + index + 1 }));
+  const sequence = state.sequence + events.length;
+  return { state: { ...nextState, leadershipPhase: change.next, sequence }, events };
 }
 
 function computeNextState(
@@ -271,7 +248,6 @@ function computeNextState(
     view,
     leaderChangedAt,
     leaderOfTerm,
-    lastLedTerm: oldView.leader === null ? state.lastLedTerm : oldView.term,
     boots: addBoots(keptBoots, nodes),
     claimBackoff: memory.claimBackoff,
   };
@@ -291,10 +267,4 @@ function recallElections(state: ReplicaSetState, nodes: readonly NodeView[]): El
 function annotateIgnoredClaim(node: NodeView, leadership: Leadership): NodeView {
   if (node.reach !== 'reachable' || node.status === null) return node;
   return { ...node, problem: explainIgnoredClaim(node.status, leadership) };
-}
-
-/** Returns for how long there has been no leader: 0 while a node leads, and null before the first leader. */
-function measureLeaderlessMs({ view, leaderChangedAt }: ReplicaSetState, now: number): number | null {
-  if (view.leader !== null) return 0;
-  return leaderChangedAt === null ? null : Math.round(now - leaderChangedAt);
 }

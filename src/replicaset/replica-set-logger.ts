@@ -1,14 +1,16 @@
+import { isPlannedCause } from '../observability/cluster-source.js';
 import type { Log } from '../observability/log.js';
 import { describeObstacle, describeResignation, describeSicknessReason } from '../tarantool/health-text.js';
 import { type ReportedDeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
 import { claimsToLead } from './leadership.js';
-import { describeUnreachable, type LeadershipEvent, type NodeView, type ReplicaSetView } from './view.js';
+import { hasLeaderChanged } from './leadership-events.js';
+import { describeLossCause, type LeadershipEvent, type NodeView, type ReplicaSetView } from './view.js';
 
-/** Two consecutive snapshots of a replica set. `event` is null unless the leader, or the route to it, has changed. */
+/** Two consecutive snapshots of a replica set. `events` is empty unless the leader, or the route to it, has changed. */
 interface ViewChange {
   readonly before: ReplicaSetView;
   readonly after: ReplicaSetView;
-  readonly event: LeadershipEvent | null;
+  readonly events: readonly LeadershipEvent[];
 }
 
 /**
@@ -17,8 +19,6 @@ interface ViewChange {
  */
 export class ReplicaSetLogger {
   readonly #log: Log;
-  /** Why the last leader was lost; null before the first loss. */
-  #lossCause: string | null = null;
   /** True if the last event was the loss of a leader, and its resignation was logged with that event. */
   #hasLoggedResignation = false;
 
@@ -26,7 +26,7 @@ export class ReplicaSetLogger {
     this.#log = log;
   }
 
-  log({ before, after, event }: ViewChange): void {
+  log({ before, after, events }: ViewChange): void {
     logNodeChanges(this.#log, before.nodes, after.nodes);
     if (after.declarationProblems !== before.declarationProblems) {
       logDeclarationProblems(this.#log, after.declarationProblems ?? []);
@@ -36,12 +36,10 @@ export class ReplicaSetLogger {
     if (wereNodesReplaced) logReplacement(this.#log, before, after);
     logRouteChanges(this.#log, before, after);
 
-    // An event with the same leader and term is a change of the route, which is logged above.
-    const hasSameLeader = after.leader === before.leader && after.term === before.term;
-    if (event !== null && !hasSameLeader) {
-      // An election after a time without a leader is logged with the cause of the earlier loss.
-      this.#lossCause = explainLoss(before, after) ?? this.#lossCause;
-      logLeadership(this.#log, event, this.#lossCause);
+    // A change of the route is logged above.
+    const isRouteChange = after.leader !== null && !hasLeaderChanged(before, after);
+    for (const event of isRouteChange ? [] : events) {
+      logLeadership(this.#log, event);
       this.#logResignation(event);
     }
 
@@ -71,21 +69,6 @@ function logConflictingLeaders(log: Log, { nodes, term }: ReplicaSetView): void 
   const claimants = reachableNodes.filter(({ status }) => status?.term === term && claimsToLead(status));
   const details = { term, nodes: claimants.map((node) => node.name) };
   log.error(details, `Two nodes claim to lead term ${term}: neither is used until the term rises`);
-}
-
-/** Explains why the leader of the first snapshot no longer leads in `after`. Returns null if there was no leader. */
-function explainLoss({ leader }: ReplicaSetView, after: ReplicaSetView): string | null {
-  if (leader === null) return null;
-  const node = after.nodes.find(({ name }) => name === leader);
-  if (node === undefined) return 'removed from the configuration';
-
-  const { reach, status, problem } = node;
-  if (reach !== 'reachable' || status === null)
-    return `${describeUnreachable(node)}: ${problem ?? 'unknown reason'}`;
-  if (after.state === 'split') return 'another node claims to lead the same term';
-  if (status.role !== 'leader') return `it is a ${status.role} in term ${status.term}`;
-  if (!status.writable) return `read-only: ${status.readOnlyReason ?? 'unknown reason'}`;
-  return problem ?? 'another node was elected';
 }
 
 /** Logs that a detour begins, changes or ends. On a detour, the gateway reaches a node through the node `via`. */
@@ -156,15 +139,16 @@ function logDeclarationProblems(log: Log, declarationProblems: readonly Reported
   log.warn({ declarationProblems }, `Problems of the declared spaces: ${list}`);
 }
 
-/** `cause` says why the previous leader was lost. It is null for the first leader that the gateway sees. */
-function logLeadership(
-  log: Log,
-  { leader, previousLeader, term, leaderlessMs }: LeadershipEvent,
-  cause: string | null,
-): void {
-  const details = { term, leader, previousLeader, cause, leaderlessMs };
-  if (leader === null) log.warn(details, `Lost leader ${previousLeader}: ${cause}`);
-  else if (cause === null) log.info(details, `New leader ${leader} in term ${term}`);
-  else
-    log.info(details, `New leader ${leader} in term ${term}, after ${leaderlessMs ?? 0} ms without a leader`);
+function logLeadership(log: Log, event: LeadershipEvent): void {
+  const { leader, previousLeader, term, leaderlessMs, cause } = event;
+  const details = { term, leader, previousLeader, cause: cause ?? null, leaderlessMs };
+  if (cause === undefined) {
+    log.info(details, `New leader ${leader} in term ${term}`);
+  } else if (leader === null) {
+    const level = isPlannedCause(cause) ? 'info' : 'warn';
+    log[level](details, `Lost leader ${previousLeader} of term ${term}: it ${describeLossCause(cause)}`);
+  } else {
+    const explanation = `after ${leaderlessMs} ms without a leader: ${previousLeader} ${describeLossCause(cause)}`;
+    log.info(details, `New leader ${leader} in term ${term}, ${explanation}`);
+  }
 }

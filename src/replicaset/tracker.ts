@@ -1,11 +1,10 @@
 import type { Clock } from '../base/clock.js';
 import type { Log } from '../observability/log.js';
+import type { Observation, ObservationTime } from './observation.js';
 import {
   changeMembers,
   createReplicaSetState,
   reduceReplicaSet,
-  type ObservationTime,
-  type Observation,
   type ReplicaSetReduction,
   type ReplicaSetState,
 } from './reducer.js';
@@ -25,8 +24,8 @@ export const maxHistory = 1_000;
 /**
  * Holds the view of a replica set (the status of each node, and which node leads) and publishes its changes.
  *
- * An observation, such as the result of a status poll, is processed in one synchronous block. So the view and the history always
- * agree, and no listener sees events out of order.
+ * An observation, such as the result of a status poll, is processed in one synchronous block. So no listener sees events out
+ * of order.
  */
 export class ReplicaSetTracker implements ReplicaSetObserver {
   readonly #clock: Clock;
@@ -93,18 +92,18 @@ export class ReplicaSetTracker implements ReplicaSetObserver {
   }
 
   /** Stores the new state, logs the change, and notifies the listeners. */
-  #commit({ state, event }: ReplicaSetReduction): void {
+  #commit({ state, events }: ReplicaSetReduction): void {
     const previous = this.#state;
     if (state === previous) return;
 
     this.#state = state;
     if (isCutOff(state.view)) this.#cutOffSince ??= this.#clock.now();
     else this.#cutOffSince = null;
-    if (event !== null) this.#history = [...this.#history, event].slice(-maxHistory);
+    if (events.length > 0) this.#history = [...this.#history, ...events].slice(-maxHistory);
 
-    this.#changeLogger.log({ before: previous.view, after: state.view, event });
+    this.#changeLogger.log({ before: previous.view, after: state.view, events });
     this.#publish(this.#viewListeners, state.view);
-    if (event !== null) this.#publish(this.#leadershipListeners, event);
+    for (const event of events) this.#publish(this.#leadershipListeners, event);
   }
 
   /** Calls each listener. A listener that throws must not affect the others or the poll loop. */

@@ -2,6 +2,7 @@
  * The view is what this gateway knows about one replica set, from polling the status of its nodes. The nodes elect their leader with
  * Raft.
  */
+import type { LeadershipChangeCause } from '../observability/cluster-source.js';
 import type { ArchiveStatus } from '../tarantool/archive-status.js';
 import type { SicknessReason } from '../tarantool/node-health.js';
 import type {
@@ -73,20 +74,34 @@ export interface LeadershipEvent {
   readonly sequence: number;
   /** `ELECTED` is also used if only the route (`via`) has changed. The term is then the same, and `previousLeader` equals `leader`. */
   readonly kind: 'ELECTED' | 'LOST';
+  /** The term of `leader`; for `LOST`, the term that `previousLeader` has led. */
   readonly term: number;
   readonly leader: string | null;
   readonly previousLeader: string | null;
   readonly at: Date;
-  /**
-   * For how long the gateway saw no leader before an `ELECTED` event; 0 if one leader directly followed another. Null for the first
-   * leader, and for `LOST`.
-   */
+  /** The time from the last write that `previousLeader` could serve until an `ELECTED` event. Null for the first leader, and for `LOST`. */
   readonly leaderlessMs: number | null;
+  /** For how long `previousLeader` had served no write before a `LOST` event. */
+  readonly unnoticedMs?: number | undefined;
+  /** Why `previousLeader` has stopped leading. Absent for the first leader, and if only the route has changed. */
+  readonly cause?: LeadershipChangeCause | undefined;
   /** Why `previousLeader` has resigned, such as a slow disk. Absent if it has not resigned, or if no node has reported the reason yet. */
   readonly reason?: SicknessReason | undefined;
   /** The node through which this gateway reaches `leader`; absent while the direct connection works. */
   readonly via?: string | undefined;
 }
+
+const causeTexts: Readonly<Record<LeadershipChangeCause, string>> = {
+  died: 'died',
+  silent: 'fell silent',
+  'quorum-lost': 'lost its quorum',
+  resigned: 'resigned',
+  'shut-down': 'was shut down',
+  transferred: 'transferred its leadership',
+};
+
+/** Returns a phrase that completes "The leader …". */
+export const describeLossCause = (cause: LeadershipChangeCause): string => causeTexts[cause];
 
 /** Returns the status of a reachable node; null for any other node, whose last status is outdated. */
 export const getCurrentStatus = ({ reach, status }: NodeView): NodeStatus | null =>

@@ -9,6 +9,8 @@ import { inferProtocol } from './previous-version.js';
 import { describeTooOld, minProtocolVersion } from './protocol-version.js';
 import { type TasksStatus, tasksStatusSchema } from './tasks-status.js';
 
+const handoverCauses = ['transferred', 'shut-down', 'resigned'] as const;
+
 /** The result of the Lua function `replicaset.status`. */
 export interface NodeStatus {
   readonly name: string;
@@ -53,8 +55,10 @@ export interface NodeStatus {
   /** The members of the replica set. The quorum is null on Tarantool 2.6, where only config.yaml decides it. */
   readonly membership?:
     { readonly members: readonly RegisteredMember[]; readonly quorum: number | null } | undefined;
-  /** The term whose leader has just announced a transfer of leadership or its shutdown to this node. */
-  readonly handoverTerm?: number | undefined;
+  /** For how long the node, as the last leader, has at least been unable to confirm a write. Absent for a select-only node. */
+  readonly stalledMs?: number | undefined;
+  /** The term whose leader has just announced that it gives up its leadership, and why. */
+  readonly handover?: { readonly term: number; readonly cause: (typeof handoverCauses)[number] } | undefined;
   /** The version of the Lua application; absent for a select-only node. */
   readonly packageVersion?: string | undefined;
   /** Absent for a select-only node. */
@@ -343,7 +347,10 @@ const statusSchema = z
     archive: archiveStatusSchema.optional(),
     tasks: tasksStatusSchema.optional(),
     membership: z.object({ members: z.array(memberSchema).max(100), quorum: orNull(count) }).optional(),
+    stalled_seconds: z.number().optional(),
     handover_term: term.optional(),
+    // A newer node can know more causes.
+    handover_cause: z.enum(handoverCauses).optional().catch(undefined),
     package_version: text.optional(),
     read_batches: z.boolean().optional(),
     can_relay: z.boolean().optional(),
@@ -374,7 +381,9 @@ const statusSchema = z
       declaration_problems,
       buckets,
       fiber_failures,
+      stalled_seconds,
       handover_term,
+      handover_cause,
       disturbed_joins,
       ...otherFields
     }): NodeStatus => ({
@@ -386,7 +395,8 @@ const statusSchema = z
       declarationProblems: declaration_problems ?? undefined,
       buckets: buckets ?? undefined,
       fiberFailures: fiber_failures,
-      handoverTerm: handover_term,
+      stalledMs: stalled_seconds === undefined ? undefined : 1000 * stalled_seconds,
+      handover: handover_cause && { term: handover_term ?? 0, cause: handover_cause },
       disturbedJoins: disturbed_joins,
       clocks: convertClocks(monotonic_time, wall_time),
       instanceUuid: instance_uuid,

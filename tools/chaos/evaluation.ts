@@ -3,6 +3,7 @@ import type { Outcome } from '../testkit/history.js';
 import { type BatchRead, checkBatches } from './checks/check-batches.js';
 import { checkCounters } from './checks/check-counters.js';
 import { type FeedHistory, checkFeed } from './checks/check-feed.js';
+import { checkExplanations, explainFaults } from './checks/check-leadership.js';
 import { checkLiveQuery } from './checks/check-live-queries.js';
 import { checkProgress, leavesMajority } from './faults/check-progress.js';
 import { checkReferences } from './checks/check-references.js';
@@ -24,7 +25,7 @@ import { registerPosition } from './clients/registers.js';
 import { writerPosition } from './clients/writers.js';
 import type { FinalState, RowsByNode } from './final-state.js';
 import { listSeries, type Run } from './run.js';
-import { measureWriteGaps } from './faults/write-gaps.js';
+import { measurePauses, measureWriteGaps } from './faults/write-gaps.js';
 
 /** A response arrives within 50 ms of the deadline; the rest is for clients that share the CPU with all nodes. */
 const graceMs = 500;
@@ -53,6 +54,7 @@ export function evaluate(run: Run): readonly Check[] {
       problems: [...run.deaths, ...run.logErrors.lines],
     },
     checkFailovers(run),
+    checkLeadershipEvents(run),
     checkTimedWriters(run),
     ...run.lighter.checks,
     run.comparison,
@@ -173,6 +175,18 @@ function checkFailovers(run: Run): Check {
   const series = listSeries(run);
   const basis = `${series.flatMap(({ faults }) => faults).length} faults`;
   return { name: 'failover', basis, problems: series.flatMap(({ problems }) => problems) };
+}
+
+function checkLeadershipEvents(run: Run): Check {
+  const events = run.clients.subscribers[0]?.subscriptions.flat() ?? [];
+  const explained = explainFaults(measurePauses(run), events);
+  const differences = explained.map(({ leaderlessMs, pauseMs }) => Math.abs(leaderlessMs - pauseMs));
+  const worstMs = Math.round(Math.max(0, ...differences));
+  return {
+    name: 'leadership',
+    basis: `cause and duration of ${explained.length} losses of the leader, at most ${worstMs} ms off the pause`,
+    problems: [...checkExplanations(explained)],
+  };
 }
 
 function checkTimedWriters(run: Run): Check {

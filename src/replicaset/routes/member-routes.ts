@@ -13,7 +13,7 @@
  * detection of a leader that is silent on all routes.
  */
 import { setTimeoutAfterIo } from '../../tarantool/deadline-set.js';
-import type { Observation } from '../reducer.js';
+import type { Observation } from '../observation.js';
 import type { ReplicaSetTracker } from '../tracker.js';
 import { findRelays } from './relays.js';
 import type { NodeConnection, Route, RouteOptions } from './route.js';

@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.js';
 import { setTimeoutAfterIo } from '../../tarantool/deadline-set.js';
 import type { NodePhase, TarantoolNode, TarantoolNodeOptions } from '../../tarantool/node.js';
 import type { Monitor, PollConnection, Polling } from '../monitor.js';
-import type { Observation } from '../reducer.js';
+import type { Observation } from '../observation.js';
 
 export type NodeConnection = PollConnection & Pick<TarantoolNode, 'wake' | 'renew'>;
 

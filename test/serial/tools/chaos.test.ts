@@ -57,6 +57,7 @@ test(
     expect(new Set(run.faults.map(({ planned }) => planned.kind))).toEqual(new Set(kinds));
     expect(report.includes('killed in the phases created, copying, complete, swapping')).toBe(hasRebuild);
     expect(run.elections).toBeGreaterThan(1);
+    expect(report).toMatch(/cause and duration of \d+ losses of the leader/);
     expect(run.comparison.basis).toMatch(/^3 nodes have the same rows/);
     expect(run.api.acknowledgedAt.length, report).toBeGreaterThan(100);
     expect(report).toMatch(/\d{3,} changes, as \d+ events at 4 subscribers with \d{2,} reconnects/);

@@ -116,7 +116,7 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
 
   async transferLeadership(to: string): Promise<void> {
     await this.beforeTransfer(to);
-    this.elect(to);
+    this.elect(to, { cause: 'transferred' });
   }
 
   onView(listener: (view: ReplicaSetView) => void): () => void {
@@ -149,17 +149,18 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
     this.observe({ nodes });
   }
 
-  loseLeader(): void {
+  loseLeader(event: Pick<LeadershipEvent, 'cause' | 'unnoticedMs'> = {}): void {
     const { leader } = this.view;
     this.observe({ state: 'electing', leader: null, previousLeader: leader });
-    this.#announce({ kind: 'LOST', leader: null, leaderlessMs: null });
+    this.#announce({ kind: 'LOST', leader: null, leaderlessMs: null, cause: 'died', ...event });
   }
 
-  elect(name: string, event: Partial<Pick<LeadershipEvent, 'leaderlessMs' | 'reason'>> = {}): void {
+  elect(name: string, event: Partial<Pick<LeadershipEvent, 'leaderlessMs' | 'cause' | 'reason'>> = {}): void {
     const { leaderlessMs = 10, reason } = event;
+    const cause = event.cause ?? (reason === undefined ? 'died' : 'resigned');
     const previousLeader = this.view.leader ?? this.view.previousLeader;
     this.observe({ state: 'led', term: this.view.term + 1, leader: name, previousLeader });
-    this.#announce({ kind: 'ELECTED', leader: name, leaderlessMs, ...(reason && { reason }) });
+    this.#announce({ kind: 'ELECTED', leader: name, leaderlessMs, cause, ...(reason && { reason }) });
   }
 
   /** Begins a detour to the leader through `via`, or ends it. */
@@ -169,7 +170,7 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
     this.#announce({ kind: 'ELECTED', leader, leaderlessMs: 0, via });
   }
 
-  #announce(event: Pick<LeadershipEvent, 'kind' | 'leader' | 'leaderlessMs' | 'reason' | 'via'>): void {
+  #announce(event: Omit<LeadershipEvent, 'sequence' | 'term' | 'previousLeader' | 'at'>): void {
     const { term, previousLeader } = this.view;
     const complete: LeadershipEvent = {
       ...event,

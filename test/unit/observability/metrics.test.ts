@@ -78,8 +78,8 @@ describe('metrics of the cluster', () => {
       leaderless_seconds_total: 0,
       'leadership_changes_total{kind="lost"}': 0,
     });
-    now = 1_000;
-    replicaSet.loseLeader();
+    now = 1_800;
+    replicaSet.loseLeader({ unnoticedMs: 800 });
     now = 3_000;
     expect(await read()).toMatchObject({
       'node_is_leader{node="instance001"}': 0,
@@ -88,11 +88,11 @@ describe('metrics of the cluster', () => {
     });
     replicaSet.elect('instance002');
     now = 9_000;
-    replicaSet.elect('instance003');
+    replicaSet.elect('instance003', { cause: 'transferred', leaderlessMs: 500 });
     expect(await read()).toMatchObject({
       term: 3,
       'node_is_leader{node="instance003"}': 1,
-      leaderless_seconds_total: 2,
+      leaderless_seconds_total: 2.5,
       'leadership_changes_total{kind="elected"}': 2,
     });
   });
@@ -281,10 +281,17 @@ describe('metrics of health', () => {
     expect(await read()).toMatchObject({ [resignations]: 0 });
   });
 
-  test('count a resignation as a failover, also if it was announced like a transfer', async () => {
-    replicaSet.observeNode('instance002', {}, { handoverTerm: 1 });
+  test('count elections by their cause, and only the unplanned ones as failovers', async () => {
     replicaSet.elect('instance002', { reason: 'starved' });
-    expect(await read()).toMatchObject({ failovers_total: 1 });
+    replicaSet.elect('instance003', { cause: 'transferred' });
+    replicaSet.elect('instance001', { cause: 'shut-down' });
+    replicaSet.elect('instance002', { cause: 'silent' });
+    expect(await read()).toMatchObject({
+      failovers_total: 2,
+      'elections_total{cause="resigned"}': 1,
+      'elections_total{cause="transferred"}': 1,
+      'elections_total{cause="died"}': 0,
+    });
   });
 
   test('name a detour while it lasts, and count it as no election', async () => {

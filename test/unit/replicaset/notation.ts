@@ -1,5 +1,5 @@
 import type { NodeStatus, ReplicationLinkStatus } from '../../../src/tarantool/node-status.js';
-import type { Observation } from '../../../src/replicaset/reducer.js';
+import type { Observation } from '../../../src/replicaset/observation.js';
 import type { LeadershipEvent, ReplicaSetView } from '../../../src/replicaset/view.js';
 import { protocolVersion } from '../../../src/tarantool/protocol-version.js';
 
@@ -41,13 +41,14 @@ export function upstream(peer: string, { status = 'follow', lagSeconds = 0 } = {
 /**
  * One observation in the notation of the scenarios, for nodes called 1, 2, 3 and so on:
  * `1:L5` leads term 5 and is writable, `1:L5ro` leads but is read-only, `2:F5>1` follows 1 in term 5, `2:F5>0` has
- * no leader, `2:C6` is a candidate, `1:X` is unreachable, `1:R` rejected a request as read-only.
+ * no leader, `2:C6` is a candidate, `1:X` is silent, `1:D` has closed its connection, `1:R` rejected a request as read-only.
  */
 export function parseNews(text: string, asOf: number): Observation {
-  const match = /^(\d+):(?:([LFC])(\d+)(ro)?(?:>(\d+))?|([XR]))$/.exec(text);
+  const match = /^(\d+):(?:([LFC])(\d+)(ro)?(?:>(\d+))?|([XDR]))$/.exec(text);
   if (match === null) throw new Error(`Not in the notation: ${text}`);
   const [, node = '', role, term, readOnly, leader, failure] = match;
-  if (failure === 'X') return { kind: 'unreachable', node, asOf, problem: 'connection refused' };
+  if (failure === 'X') return { kind: 'unreachable', node, asOf, problem: 'no reply' };
+  if (failure === 'D') return { kind: 'unreachable', node, asOf, problem: 'closed', isDisconnected: true };
   if (failure === 'R') return { kind: 'refused', node, asOf, reason: 'read-only' };
   return {
     kind: 'answered',

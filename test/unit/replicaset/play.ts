@@ -1,4 +1,4 @@
-import type { ObservationTime, Observation } from '../../../src/replicaset/reducer.js';
+import type { ObservationTime, Observation } from '../../../src/replicaset/observation.js';
 import {
   changeMembers,
   createReplicaSetState,
@@ -70,8 +70,8 @@ export class Play {
     return { now: this.#now, date: new Date(this.#now) };
   }
 
-  #become({ state, event }: ReplicaSetReduction): void {
+  #become({ state, events }: ReplicaSetReduction): void {
     this.state = state;
-    if (event !== null) this.events.push(event);
+    this.events.push(...events);
   }
 }

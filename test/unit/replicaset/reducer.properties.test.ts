@@ -19,6 +19,7 @@ const sequences = fc.constantFrom(1, 3, 5).chain((nodes) => {
     },
     { weight: 1, arbitrary: fc.tuple(node, term).map(([name, t]) => `${name}:C${t}`) },
     { weight: 2, arbitrary: node.map((name) => `${name}:X`) },
+    { weight: 2, arbitrary: node.map((name) => `${name}:D`) },
     { weight: 2, arbitrary: node.map((name) => `${name}:R`) },
   );
   const lateOrNot = fc.tuple(fc.constantFrom('', '', '', '~'), word).map((parts) => parts.join(''));
@@ -73,7 +74,7 @@ describe('the reducer, with any observations', () => {
     holdsAlways(() => {
       let term = 0;
       return ({ state }, events) => {
-        for (const event of events) expect(event.term).toBe(state.view.term);
+        for (const event of events) expect(event.term).toBe(event.kind === 'LOST' ? term : state.view.term);
         expect(state.view.term).toBeGreaterThanOrEqual(term);
         term = state.view.term;
       };
@@ -104,12 +105,14 @@ describe('the reducer, with any observations', () => {
           expect(event.sequence).toBe((last?.sequence ?? 0) + 1);
           expect(event.kind === 'ELECTED').toBe(event.leader !== null);
           expect(event.previousLeader).toBe(last?.leader ?? last?.previousLeader ?? null);
-          if (event.kind === 'LOST') expect(last?.kind).toBe('ELECTED');
-          else expect([event.leader, event.term]).not.toEqual([last?.leader, last?.term]);
+          if (event.kind === 'LOST') expect(last).toMatchObject({ kind: 'ELECTED', term: event.term });
+          else if (last?.kind === 'ELECTED') expect(event.cause).toBe('shut-down');
+          expect(event.cause === undefined).toBe(last === null);
           expect(event.leaderlessMs === null).toBe(event.kind === 'LOST' || last === null);
           last = event;
         }
-        expect(state.view.leader).toBe(last?.leader ?? null);
+        const announcedLeader = state.leadershipPhase.phase === 'explaining' ? null : last?.leader;
+        expect(state.view.leader).toBe(announcedLeader ?? null);
       };
     });
   });

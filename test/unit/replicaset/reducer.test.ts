@@ -53,7 +53,7 @@ describe('the reducer', () => {
     play.step('1:X');
     expect(play.node('1')).toMatchObject({
       reach: 'unreachable',
-      problem: 'connection refused',
+      problem: 'no reply',
       status: { role: 'leader', term: 5 },
       lastSeenAt: new Date(1_100),
     });
@@ -78,7 +78,7 @@ describe('the reducer', () => {
     expect(play.state.view).toMatchObject({ leader: '2', previousLeader: '1' });
     play.step('3:L7');
     expect(play.state.view).toMatchObject({ leader: '3', previousLeader: '2' });
-    expect(play.events.map(({ previousLeader }) => previousLeader)).toEqual([null, '1', '1', '2']);
+    expect(play.events.map(({ previousLeader }) => previousLeader)).toEqual([null, '1', '1', '2', '2']);
   });
 
   it('returns the same state when it drops an observation', () => {

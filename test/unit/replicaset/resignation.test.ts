@@ -19,7 +19,7 @@ function track() {
   for (const news of ['1:L5', '2:F5>1', '3:F5>1']) hear(news);
   log.lines.length = 0;
   const reasons = () => tracker.history.slice(1).map(({ kind, reason }) => `${kind} ${reason ?? '-'}`);
-  const resignationLines = () => log.lines.filter((line) => line.includes('resigned'));
+  const resignationLines = () => log.lines.filter((line) => line.includes('resigned because'));
   return { hear, reasons, resignationLines, log };
 }
 
@@ -42,10 +42,10 @@ describe('the reason of a resignation', () => {
     expect(resignationLines()).toEqual(['warn 1 resigned because of too little CPU time']);
   });
 
-  test('is in an election without a loss, also after terms without a leader', () => {
+  test('is found after terms without a leader', () => {
     const { hear, reasons } = track();
     hear('2:L8', resigned);
-    expect(reasons()).toEqual(['ELECTED slow-disk']);
+    expect(reasons()).toEqual(['LOST slow-disk', 'ELECTED slow-disk']);
   });
 
   test('is not given to a later failure of the successor, or of the same node', () => {
@@ -54,7 +54,7 @@ describe('the reason of a resignation', () => {
     hear('2:X');
     hear('1:L7', resigned);
     hear('1:X');
-    expect(reasons()).toEqual(['ELECTED slow-disk', 'LOST -', 'ELECTED -', 'LOST -']);
+    expect(reasons()).toEqual(['LOST slow-disk', 'ELECTED slow-disk', 'LOST -', 'ELECTED -', 'LOST -']);
   });
 });
 

@@ -50,6 +50,7 @@ describe('the leader', () => {
       'ELECTED 1',
       'LOST null',
       'ELECTED 2',
+      'LOST null',
       'ELECTED 3',
     ]);
   });

@@ -37,14 +37,14 @@ export const scenarios: readonly Scenario[] = [
     name: 'a leader in a higher term follows the old one at once',
     steps: [
       ['1:L5 2:F5>1 3:F5>1', 'led 1 t5', 'ELECTED 1 t5 first'],
-      ['2:L6', 'led 2 t6', 'ELECTED 2 t6 after 0ms'],
+      ['2:L6', 'led 2 t6', 'LOST 1 t5', 'ELECTED 2 t6 after 100ms'],
     ],
   },
   {
     id: 'S04',
     name: 'a deposed leader that still claims to lead is ignored',
     steps: [
-      ['1:L5 2:L6', 'led 2 t6', 'ELECTED 1 t5 first', 'ELECTED 2 t6 after 0ms'],
+      ['1:L5 2:L6', 'led 2 t6', 'ELECTED 1 t5 first', 'LOST 1 t5', 'ELECTED 2 t6 after 0ms'],
       ['1:L5', 'led 2 t6'],
       ['3:F5>1', 'led 2 t6'],
     ],
@@ -53,7 +53,7 @@ export const scenarios: readonly Scenario[] = [
     id: 'S05',
     name: 'the leader is lost and a stale claimant does not take its place',
     steps: [
-      ['1:L5 2:L6 3:F6>2', 'led 2 t6', 'ELECTED 1 t5 first', 'ELECTED 2 t6 after 0ms'],
+      ['1:L5 2:L6 3:F6>2', 'led 2 t6', 'ELECTED 1 t5 first', 'LOST 1 t5', 'ELECTED 2 t6 after 0ms'],
       ['2:X', 'electing t6', 'LOST 2 t6'],
       ['1:L5', 'electing t6'],
     ],
@@ -62,7 +62,14 @@ export const scenarios: readonly Scenario[] = [
     id: 'S06',
     name: 'a deposed leader leads again once it is elected in a higher term',
     steps: [
-      ['1:L5 2:L6 2:X', 'no-quorum t6', 'ELECTED 1 t5 first', 'ELECTED 2 t6 after 0ms', 'LOST 2 t6'],
+      [
+        '1:L5 2:L6 2:X',
+        'no-quorum t6',
+        'ELECTED 1 t5 first',
+        'LOST 1 t5',
+        'ELECTED 2 t6 after 0ms',
+        'LOST 2 t6',
+      ],
       ['1:L5', 'no-quorum t6'],
       ['1:L7 2:F7>1', 'led 1 t7', 'ELECTED 1 t7 after 200ms'],
     ],
@@ -136,7 +143,7 @@ export const scenarios: readonly Scenario[] = [
       ['1:L5 2:F5>1', 'led 1 t5', 'ELECTED 1 t5 first'],
       ['1:X', 'no-quorum t5', 'LOST 1 t5'],
       ['1:F5>0', 'electing t5'],
-      ['1:L6', 'led 1 t6', 'ELECTED 1 t6 after 200ms'],
+      ['1:L6', 'led 1 t6', 'ELECTED 1 t6 after 300ms'],
     ],
   },
   {
@@ -144,7 +151,7 @@ export const scenarios: readonly Scenario[] = [
     name: 'the same leader in a higher term is a new election',
     steps: [
       ['1:L5 2:F5>1', 'led 1 t5', 'ELECTED 1 t5 first'],
-      ['1:L6', 'led 1 t6', 'ELECTED 1 t6 after 0ms'],
+      ['1:L6', 'led 1 t6', 'LOST 1 t5', 'ELECTED 1 t6 after 0ms'],
     ],
   },
   {
@@ -154,7 +161,7 @@ export const scenarios: readonly Scenario[] = [
       ['1:L5 2:F5>1 3:F5>1', 'led 1 t5', 'ELECTED 1 t5 first'],
       ['1:X', 'electing t5', 'LOST 1 t5'],
       ['2:L6ro', 'electing t6'],
-      ['2:L6', 'led 2 t6', 'ELECTED 2 t6 after 200ms'],
+      ['2:L6', 'led 2 t6', 'ELECTED 2 t6 after 300ms'],
     ],
   },
   {
@@ -162,7 +169,7 @@ export const scenarios: readonly Scenario[] = [
     name: 'an elected leader that is not writable yet deposes the old one',
     steps: [
       ['1:L5', 'led 1 t5', 'ELECTED 1 t5 first'],
-      ['2:L6ro', 'electing t6', 'LOST 1 t6'],
+      ['2:L6ro', 'electing t6', 'LOST 1 t5'],
     ],
   },
   {
@@ -178,8 +185,8 @@ export const scenarios: readonly Scenario[] = [
     name: 'a leader that rejects a write as read-only is deposed',
     steps: [
       ['1:L5 2:F5>1 3:F5>1', 'led 1 t5', 'ELECTED 1 t5 first'],
-      ['1:R', 'electing t5', 'LOST 1 t5'],
-      ['2:L6', 'led 2 t6', 'ELECTED 2 t6 after 100ms'],
+      ['1:R', 'electing t5'],
+      ['2:L6', 'led 2 t6', 'LOST 1 t5', 'ELECTED 2 t6 after 200ms'],
     ],
   },
   {
@@ -203,8 +210,8 @@ export const scenarios: readonly Scenario[] = [
     name: 'a leader that rejects writes but claims to be writable is ignored for longer each time',
     steps: [
       ['1:L5 2:F5>1', 'led 1 t5', 'ELECTED 1 t5 first'],
-      ['1:R', 'electing t5', 'LOST 1 t5'],
-      ['1:L5', 'led 1 t5', 'ELECTED 1 t5 after 100ms'],
+      ['1:R', 'electing t5'],
+      ['1:L5', 'led 1 t5', 'LOST 1 t5', 'ELECTED 1 t5 after 100ms'],
       ['1:R 1:L5', 'electing t5', 'LOST 1 t5'],
       ['1:L5', 'led 1 t5', 'ELECTED 1 t5 after 100ms'],
       ['1:R +90 1:L5', 'electing t5', 'LOST 1 t5'],
@@ -217,15 +224,8 @@ export const scenarios: readonly Scenario[] = [
     id: 'S17',
     name: 'rejected writes in an earlier term or long ago do not count against a leader',
     steps: [
-      [
-        '1:L5 1:R 1:L5 1:R',
-        'no-quorum t5',
-        'ELECTED 1 t5 first',
-        'LOST 1 t5',
-        'ELECTED 1 t5 after 0ms',
-        'LOST 1 t5',
-      ],
-      ['1:L6', 'led 1 t6', 'ELECTED 1 t6 after 100ms'],
+      ['1:L5 1:R 1:L5 1:R', 'no-quorum t5', 'ELECTED 1 t5 first', 'LOST 1 t5', 'ELECTED 1 t5 after 0ms'],
+      ['1:L6', 'led 1 t6', 'LOST 1 t5', 'ELECTED 1 t6 after 100ms'],
       ['1:R 1:L6', 'led 1 t6', 'LOST 1 t6', 'ELECTED 1 t6 after 0ms'],
       ['+20000 1:R 1:L6', 'led 1 t6', 'LOST 1 t6', 'ELECTED 1 t6 after 0ms'],
     ],
@@ -240,7 +240,7 @@ export const scenarios: readonly Scenario[] = [
   },
   {
     id: 'S19',
-    name: 'a broken connection to the leader is a loss immediately',
+    name: 'a leader that does not answer a poll is a loss immediately',
     steps: [
       ['1:L5 2:F5>1 3:F5>1', 'led 1 t5', 'ELECTED 1 t5 first'],
       ['1:X', 'electing t5', 'LOST 1 t5'],
@@ -295,7 +295,7 @@ export const scenarios: readonly Scenario[] = [
     steps: [
       ['1:L5 2:F5>1 3:F5>1', 'led 1 t5', 'ELECTED 1 t5 first'],
       ['2:F6>0', 'led 1 t5'],
-      ['3:F6>0', 'electing t6', 'LOST 1 t6'],
+      ['3:F6>0', 'electing t6', 'LOST 1 t5'],
       ['1:L5', 'electing t6'],
       ['2:X', 'electing t6'],
       ['1:L5 3:X', 'no-quorum t6'],
@@ -307,7 +307,7 @@ export const scenarios: readonly Scenario[] = [
     steps: [
       ['2:L6', 'led 2 t6', 'ELECTED 2 t6 first'],
       ['~2:F5>1', 'led 2 t6'],
-      ['2:R ~2:L6', 'no-quorum t6', 'LOST 2 t6'],
+      ['2:R ~2:L6', 'no-quorum t6'],
     ],
   },
   {
@@ -318,7 +318,7 @@ export const scenarios: readonly Scenario[] = [
       ['1:X', 'electing t5', 'LOST 1 t5'],
       ['2:C6 3:C6', 'electing t6'],
       ['2:C7 3:F7>2', 'electing t7'],
-      ['2:L7', 'led 2 t7', 'ELECTED 2 t7 after 300ms'],
+      ['2:L7', 'led 2 t7', 'ELECTED 2 t7 after 400ms'],
     ],
   },
   {
@@ -327,7 +327,7 @@ export const scenarios: readonly Scenario[] = [
     steps: [
       ['1:L5 2:F5>1 3:F5>1', 'led 1 t5', 'ELECTED 1 t5 first'],
       ['1:X +3000 2:F5>1 3:F5>1', 'electing t5', 'LOST 1 t5'],
-      ['2:L6 3:F6>2', 'led 2 t6', 'ELECTED 2 t6 after 3100ms'],
+      ['2:L6 3:F6>2', 'led 2 t6', 'ELECTED 2 t6 after 3200ms'],
     ],
   },
   {
@@ -347,7 +347,7 @@ export const scenarios: readonly Scenario[] = [
       ['1:X 2:X 3:X', 'no-quorum t5', 'LOST 1 t5'],
       ['+5000 1:X 2:X 3:X', 'no-quorum t5'],
       ['2:F8>0 3:F8>0', 'electing t8'],
-      ['2:L9', 'led 2 t9', 'ELECTED 2 t9 after 5300ms'],
+      ['2:L9', 'led 2 t9', 'ELECTED 2 t9 after 5400ms'],
     ],
   },
   {
@@ -383,7 +383,7 @@ export const scenarios: readonly Scenario[] = [
     steps: [
       ['1:L5 2:F5>1 3:F5>1', 'led 1 t5', 'ELECTED 1 t5 first'],
       ['4:F6>0 5:F6>0', 'led 1 t5'],
-      ['3:F6>0', 'electing t6', 'LOST 1 t6'],
+      ['3:F6>0', 'electing t6', 'LOST 1 t5'],
     ],
   },
   {

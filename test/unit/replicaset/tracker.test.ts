@@ -106,17 +106,17 @@ describe('the tracker', () => {
       'info 2 is reachable',
       'warn 3 is unreachable',
       'warn 1 is unreachable',
-      'warn Lost leader 1: unreachable: connection refused',
-      'info New leader 2 in term 6, after 0 ms without a leader',
+      'warn Lost leader 1 of term 5: it fell silent',
+      'info New leader 2 in term 6, after 0 ms without a leader: 1 fell silent',
       'info 1 is reachable',
-      'warn Lost leader 2: another node claims to lead the same term',
+      'warn Lost leader 2 of term 6: it lost its quorum',
       'error Two nodes claim to lead term 6: neither is used until the term rises',
     ]);
   });
 
   it('logs a change with its own term, cause and leaderless time', () => {
     const { hear, log } = track();
-    hear('1:L5', '2:F5>1', '1:F5>0', '2:L6', '1:F6>2', '2:L6ro');
+    hear('1:L5', '2:F5>1', '1:F5>0', '2:L6', '1:F6>2', '2:X');
     const changes = log.details.filter((details) => 'cause' in details);
     expect(changes).toEqual([
       { term: 5, leader: '1', previousLeader: null, cause: null, leaderlessMs: null },
@@ -124,21 +124,21 @@ describe('the tracker', () => {
         term: 5,
         leader: null,
         previousLeader: '1',
-        cause: 'it is a follower in term 5',
+        cause: 'quorum-lost',
         leaderlessMs: null,
       },
       {
         term: 6,
         leader: '2',
         previousLeader: '1',
-        cause: 'it is a follower in term 5',
+        cause: 'quorum-lost',
         leaderlessMs: 0,
       },
       {
         term: 6,
         leader: null,
         previousLeader: '2',
-        cause: expect.stringMatching(/^read-only: /),
+        cause: 'silent',
         leaderlessMs: null,
       },
     ]);

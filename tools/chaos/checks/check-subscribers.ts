@@ -1,11 +1,17 @@
+import type { CauseValue } from '../../../src/leadership/cause.type.js';
+
 /** One event of `leadershipChanged`, as a client receives it. */
 export interface ReceivedEvent {
   /** Monotonic milliseconds. */
   readonly at: number;
+  /** When the gateway has observed the change, on the same clock. */
+  readonly observedAt: number;
   readonly sequence: number;
   readonly kind: 'CURRENT' | 'ELECTED' | 'LOST';
   readonly term: number;
   readonly leader: string | null;
+  readonly cause: CauseValue | null;
+  readonly leaderlessMs: number | null;
 }
 
 /** A client with the events of its successive subscriptions. */
@@ -15,8 +21,8 @@ export interface Subscriber {
 }
 
 /**
- * A subscription begins with CURRENT; sequence numbers rise; terms never fall, not even between two subscriptions; the last
- * event has the final leader. Returns the violations.
+ * A subscription begins with CURRENT; sequence numbers rise; terms never fall, not even between two subscriptions; LOST has
+ * the term that was led, and comes before each election after a failure; the last event has the final leader. Returns the violations.
  */
 export function checkSubscribers(
   subscribers: readonly Subscriber[],
@@ -32,6 +38,7 @@ export function checkSubscribers(
         checkStart(events).map((problem) => `subscription ${index + 1}: ${problem}`),
       ),
       ...checkOrder(all),
+      ...checkLosses(all),
       ...(isFinal ? [] : [`the last event is ${received}, the leader ${final.leader} in term ${final.term}`]),
     ].map((problem) => `${name}: ${problem}`);
   });
@@ -57,4 +64,18 @@ function checkOrder(events: readonly ReceivedEvent[]): readonly string[] {
         : []),
     ];
   });
+}
+
+function* checkLosses(events: readonly ReceivedEvent[]): Generator<string> {
+  for (const [index, { kind, sequence, term, cause }] of events.entries()) {
+    const last = events[index - 1];
+    // A slow subscriber can miss events.
+    const followsLeader = last?.leader != null && sequence === last.sequence + 1;
+    if (!followsLeader) continue;
+
+    if (kind === 'LOST' && term !== last.term)
+      yield `LOST in term ${term}, after a leader of term ${last.term}`;
+    const isPlanned = cause === 'TRANSFERRED' || cause === 'SHUT_DOWN';
+    if (kind === 'ELECTED' && term !== last.term && !isPlanned) yield `ELECTED in term ${term} without LOST`;
+  }
 }

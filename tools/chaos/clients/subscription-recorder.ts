@@ -1,9 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
+import { causeEnumValues } from '../../../src/leadership/cause.type.js';
 import type { GraphQLClient } from '../../testkit/graphql-client.js';
 import type { ReceivedEvent, Subscriber } from '../checks/check-subscribers.js';
 
-const query = 'subscription { leadershipChanged { sequence kind term leader { name } } }';
+const query =
+  'subscription { leadershipChanged { at sequence kind term cause leaderlessMs leader { name } } }';
 
 /** Subscribes to changes of leadership and records the events. */
 export class SubscriptionRecorder implements Subscriber {
@@ -40,13 +42,18 @@ export class SubscriptionRecorder implements Subscriber {
 }
 
 const eventFields = z.object({
+  at: z.string(),
   sequence: z.number(),
   kind: z.enum(['CURRENT', 'ELECTED', 'LOST']),
   term: z.number(),
+  cause: z.enum(causeEnumValues).nullable(),
+  leaderlessMs: z.number().nullable(),
   leader: z.object({ name: z.string() }).nullable(),
 });
 
 function parseEvent(value: unknown): ReceivedEvent {
-  const { sequence, kind, term, leader } = eventFields.parse(value);
-  return { at: performance.now(), sequence, kind, term, leader: leader?.name ?? null };
+  const { at, leader, ...otherFields } = eventFields.parse(value);
+  const receivedAt = performance.now();
+  const ageMs = Date.now() - Date.parse(at);
+  return { ...otherFields, at: receivedAt, observedAt: receivedAt - ageMs, leader: leader?.name ?? null };
 }

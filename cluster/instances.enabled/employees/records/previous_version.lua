@@ -218,6 +218,9 @@ local function can_take_over(request)
     local op = 'can_take_over'
     if request.sickness ~= nil then
         op = request.successor == nil and 'report_fitness' or 'prepare_election'
+    else
+        -- The call is also the announcement of a transfer or a shutdown, and does not say which.
+        request.handover = 'transferred'
     end
     return serve['replicaset.can_take_over'](name_operation(request, op))
 end

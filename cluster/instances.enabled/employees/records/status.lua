@@ -176,6 +176,7 @@ local function status(request)
         leadership.wait_until_writable(math.min(hold_seconds, MAX_HOLD_SECONDS))
     end
     local leader = leadership.info()
+    local handover_term, handover_cause = handover.find_recent()
     local comparison = compare_spaces()
     return {
         status = 'ok',
@@ -190,7 +191,9 @@ local function status(request)
         leader = leader.leader,
         writable = leader.writable,
         read_only_reason = leader.read_only_reason,
-        handover_term = handover.term(),
+        stalled_seconds = leadership.stalled_seconds(),
+        handover_term = handover_term,
+        handover_cause = handover_cause,
         lsn = box.info.lsn,
         schema_version = schema.stored_version(),
         awaits_grants = grants.are_pending(leader.term),

@@ -45,6 +45,28 @@ function native.info()
     }
 end
 
+-- For how long this node has had no message from enough peers for a quorum; 0 if that is not known.
+local function measure_quorum_silence()
+    local idle_times = {}
+    for _, replica in pairs(box.info.replication) do
+        if replica.upstream ~= nil then
+            table.insert(idle_times, replica.upstream.idle)
+        end
+    end
+    table.sort(idle_times)
+    return idle_times[box.info.synchro.quorum - 1] or 0
+end
+
+function native.stalled_seconds()
+    local synchro = box.info.synchro
+    local queue = synchro and synchro.queue
+    if queue == nil or queue.owner ~= box.info.id then
+        return 0
+    end
+    -- Healthy peers are silent for up to one heartbeat.
+    return math.max(queue.age or 0, measure_quorum_silence() - box.cfg.replication_timeout)
+end
+
 function native.term()
     return box.info.election.term
 end
@@ -180,6 +202,12 @@ end
 
 function leadership.term()
     return engine.term()
+end
+
+-- For how long this node, as the last leader, has at least been unable to confirm a write: the oldest write has waited for so long, or
+-- the quorum has been silent. 0 on a follower.
+function leadership.stalled_seconds()
+    return engine.stalled_seconds()
 end
 
 -- The last term that has had a leader, as far as the log of this node goes; and an earlier one, with no leader between the two.

@@ -12,6 +12,7 @@
 local early_election = require('replicaset.early_election')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
+local handover = require('replicaset.handover')
 local leadership = require('replicaset.leadership')
 local log = require('log')
 local members = require('replicaset.members')
@@ -160,10 +161,12 @@ local function move(peer, term, deadline)
     if not is_still_leader(term) then
         return refused('NO_LEADER')
     end
+    handover.announce(engine.peers(), 'transferred')
     current.is_requested = true
     local reason = engine.transfer_to(peer, term, math.max(0, ready_by - fiber.clock()))
     current.is_requested = false
     if reason ~= nil and is_still_leader(term) then
+        handover.withdraw(engine.peers())
         return refused(reason)
     end
     -- Suspended until the new leader is known, because that one may be writing already.

@@ -27,7 +27,7 @@ local running = {}
 -- two candidates split the remaining votes, which costs an election timeout (measured: 90 of 103 times).
 local function resign()
     local was_leader = box.info.election.state == 'leader'
-    handover.announce(early_election.peers)
+    handover.announce(early_election.peers, 'shut-down')
     local done, err = pcall(candidate_backoff.retire)
     if not done then
         log.warn('This node stops without resigning: %s', err)

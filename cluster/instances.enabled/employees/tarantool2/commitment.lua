@@ -13,7 +13,7 @@ local commitment = {}
 local configuration
 -- Returns the term that this node leads, or nil.
 local get_led_term
--- {[{lsn, term, done, is_committed}] = true}
+-- {[{lsn, term, since, done, is_committed}] = true}
 local waiting = {}
 local has_waiters = fiber.cond()
 -- Numbers of writes to the log. Rows enter it in the order in which the writes have begun.
@@ -79,6 +79,16 @@ function commitment.is_idle()
     return written + failed == begun and next(waiting) == nil
 end
 
+-- For how long the oldest write has waited for a majority; 0 if none waits.
+function commitment.longest_wait_seconds()
+    local now = fiber.clock()
+    local longest = 0
+    for waiter in pairs(waiting) do
+        longest = math.max(longest, now - waiter.since)
+    end
+    return longest
+end
+
 -- The last of this node's own rows that a majority holds. Remembered, because Tarantool reports no vclock for a
 -- follower that is disconnected.
 local committed = 0
@@ -126,7 +136,7 @@ function commitment.wait_for_majority(deadline)
     if term == nil then
         return false
     end
-    local waiter = {lsn = lsn, term = term, done = fiber.cond(), is_committed = false}
+    local waiter = {lsn = lsn, term = term, since = fiber.clock(), done = fiber.cond(), is_committed = false}
     waiting[waiter] = true
     has_waiters:broadcast()
     waiter.done:wait(math.max(0, deadline - clock.monotonic()))

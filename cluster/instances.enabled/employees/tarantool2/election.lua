@@ -127,7 +127,7 @@ function election.start(configuration, list)
     fibers.loop('election_replication', update_replication)
     replication_recovery.watch(state.reconnect)
     box.ctl.on_shutdown(function()
-        handover.announce(state.peers)
+        handover.announce(state.peers, 'shut-down')
         leader.resign()
     end)
 end
@@ -167,6 +167,15 @@ end
 function engine.led_terms()
     local last = log_position.last_term()
     return last, log_position.term_before(last)
+end
+
+function engine.stalled_seconds()
+    if state.role ~= 'leader' then
+        return 0
+    end
+    -- The lease lasts for two heartbeats, and the first of them is the usual pause between two.
+    local silence = state.now() - state.lease_until + state.configuration.timeout
+    return math.max(silence, commitment.longest_wait_seconds())
 end
 
 function engine.info()

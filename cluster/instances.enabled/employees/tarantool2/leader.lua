@@ -3,6 +3,7 @@ local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local log = require('log')
 local commitment = require('tarantool2.commitment')
+local handover = require('replicaset.handover')
 local heartbeats = require('tarantool2.heartbeats')
 local log_position = require('tarantool2.log_position')
 local members = require('replicaset.members')
@@ -36,6 +37,7 @@ function leader.write_through(fn, ...)
     if type(result) == 'cdata' and result.code == WAL_IO and failed_term ~= state.term then
         failed_term = state.term
         log.error('Resigning as the leader, because the log cannot be written: %s', result)
+        handover.announce(state.peers, 'resigned')
         fibers.start_now('resign', leader.resign)
     end
     error(result, 0)

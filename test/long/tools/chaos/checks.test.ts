@@ -98,6 +98,9 @@ const event = (text: string): ReceivedEvent => {
   const [leader = '', term] = place.split('/');
   return {
     at: 0,
+    observedAt: 0,
+    cause: null,
+    leaderlessMs: null,
     kind: kind === 'CURRENT' || kind === 'LOST' ? kind : 'ELECTED',
     sequence: Number(sequence),
     leader: leader === '-' ? null : leader,
@@ -123,7 +126,17 @@ describe('The check of subscribers', () => {
   });
 
   test.each([
-    ['a term that falls', [['CURRENT 1 a/7', 'ELECTED 2 b/6']], ['A: term 6 after 7']],
+    ['a term that falls', [['CURRENT 1 a/7', 'LOST 2 -/7', 'ELECTED 3 b/6']], ['A: term 6 after 7']],
+    [
+      'an election without a loss',
+      [['CURRENT 1 a/5', 'ELECTED 2 b/6']],
+      ['A: ELECTED in term 6 without LOST'],
+    ],
+    [
+      'a loss in a term that the node never led',
+      [['CURRENT 1 a/5', 'LOST 2 -/6', 'ELECTED 3 b/6']],
+      ['A: LOST in term 6, after a leader of term 5'],
+    ],
     [
       'a term that falls from one subscription to the next',
       [['CURRENT 1 a/7'], ['CURRENT 2 b/6']],
@@ -131,7 +144,7 @@ describe('The check of subscribers', () => {
     ],
     [
       'one event twice',
-      [['CURRENT 1 a/5', 'ELECTED 2 b/6', 'ELECTED 2 b/6']],
+      [['CURRENT 0 a/5', 'ELECTED 2 b/6', 'ELECTED 2 b/6']],
       ['A: event 2 (ELECTED) after event 2'],
     ],
     ['no CURRENT', [['ELECTED 2 b/6']], ['A: subscription 1: it begins with ELECTED']],

@@ -40,6 +40,13 @@ export function injected(
   };
 }
 
+export function received(
+  at: number,
+  fields: Pick<ReceivedEvent, 'sequence' | 'kind' | 'term' | 'leader'> & Partial<ReceivedEvent>,
+): ReceivedEvent {
+  return { at, observedAt: at, cause: null, leaderlessMs: null, ...fields };
+}
+
 export interface FixtureOptions {
   readonly adds?: Readonly<Record<string, Outcome>>;
   /** Names on each node. */
@@ -73,9 +80,9 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
   const context = { api, history, random: () => 0, signal: AbortSignal.abort() };
   const subscriber = new SubscriptionRecorder('subscriber', client);
   const events: readonly ReceivedEvent[] = [
-    { at: 8_900, sequence: 1, kind: 'CURRENT', term: 6, leader: 'a' },
-    { at: 10_001, sequence: 2, kind: 'LOST', term: 6, leader: null },
-    { at: 10_014, sequence: 3, kind: 'ELECTED', term: 7, leader: 'b' },
+    received(8_900, { sequence: 1, kind: 'CURRENT', term: 6, leader: 'a' }),
+    received(10_001, { sequence: 2, kind: 'LOST', term: 6, leader: null, cause: 'DIED' }),
+    received(10_014, { sequence: 3, kind: 'ELECTED', term: 7, leader: 'b', cause: 'DIED', leaderlessMs: 14 }),
   ];
   subscriber.subscriptions.push([...events]);
   const none = {

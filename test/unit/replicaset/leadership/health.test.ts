@@ -77,7 +77,7 @@ test('start prints the reason of a resignation, and no new leader for a detour',
   replicaSet.reachLeader();
   const { history } = replicaSet;
   expect(history.map((event) => describeLeadershipChange(event, history))).toEqual([
-    'New leader instance002, term 2, after 10 ms without a leader; instance001 had a slow disk',
+    'New leader instance002, term 2, after 10 ms without a leader: instance001 resigned because of a slow disk',
     'Same leader instance002, term 2, reached through instance003',
     'Same leader instance002, term 2, reached directly',
   ]);
