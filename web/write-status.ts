@@ -2,9 +2,7 @@
 
 import { sleep } from '../src/client/time.js';
 import { toGatewayUrl } from './gateway-url.js';
-
-/** Why writes cannot happen. `partial` means that some shards still accept writes. */
-export type WriteOutage = 'database' | 'partial' | 'gateway';
+import type { WriteOutage } from './write-outage.js';
 
 /** An idle gateway polls its nodes at the same rate. */
 const pollIntervalMs = 1_000;

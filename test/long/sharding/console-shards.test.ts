@@ -48,4 +48,10 @@ test('the console shows a move, the chosen shard, and which shard has no leader'
   await cluster().nodes.kill('b1');
   await page.getByTestId('cluster-status').getByText('No leader in shard-b').waitFor();
   await untilFeed(page, 'Not live: no leader in shard-b');
+  await page.getByText('Some writes cannot happen now').waitFor();
+  expect(
+    await gateway().ask(
+      '{ a: leadershipHistory(shard: "shard-a") { cause } b: leadershipHistory(shard: "shard-b") { cause } }',
+    ),
+  ).toEqual({ a: [{ cause: null }], b: [{ cause: null }, { cause: 'DIED' }] });
 });

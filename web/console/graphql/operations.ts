@@ -91,6 +91,9 @@ export interface TopologyState {
   readonly archive: ArchiveState | null;
 }
 
+/** Why a node has stopped leading. */
+export type LossCause = 'DIED' | 'SILENT' | 'QUORUM_LOST' | 'RESIGNED' | 'SHUT_DOWN' | 'TRANSFERRED';
+
 /** A change of leadership in a replica set, as the gateway has observed it. */
 export interface LeadershipHistoryEntry {
   readonly shard: string | null;
@@ -103,6 +106,8 @@ export interface LeadershipHistoryEntry {
   readonly isElection: boolean;
   /** The node through which the gateway reaches the leader; null for a direct connection. */
   readonly via: string | null;
+  /** Why `previousLeader` has stopped leading; null for the first leader, and for a new route. */
+  readonly cause: LossCause | null;
   /** The sickness that made `previousLeader` resign; null if the change had another cause. */
   readonly reason: NodeSicknessReason | null;
   readonly leader: { readonly name: string } | null;
@@ -129,7 +134,7 @@ const topologySelection = `{
   }
 }`;
 const changeSelection =
-  '{ shard sequence kind term at leaderlessMs isElection via reason leader { name } previousLeader { name } }';
+  '{ shard sequence kind term at leaderlessMs isElection via cause reason leader { name } previousLeader { name } }';
 
 export const Snapshots: TypedOperation<{ readonly snapshot: Snapshot }, never> = {
   name: 'Snapshots',

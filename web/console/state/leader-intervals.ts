@@ -20,18 +20,23 @@ function dropRouteChanges(changes: readonly LeadershipHistoryEntry[]): readonly 
   });
 }
 
+/** Returns when the interval of a change begins. A time without a leader can begin before the gateway has noticed the loss. */
+function findStart(change: LeadershipHistoryEntry, next: LeadershipHistoryEntry | undefined): number {
+  const observedAt = Date.parse(change.at);
+  if (change.kind !== 'LOST' || next?.leaderlessMs == null) return observedAt;
+  return Math.min(observedAt, Date.parse(next.at) - next.leaderlessMs);
+}
+
 /** Converts the history to intervals, oldest first. Each interval lasts from one change to the next. */
 export function toLeaderIntervals(history: readonly LeadershipHistoryEntry[]): readonly LeaderInterval[] {
   const changes = dropRouteChanges(history);
-  return changes.map((change, index) => {
-    const next = changes[index + 1];
-    return {
-      leader: change.kind === 'LOST' ? null : (change.leader?.name ?? null),
-      term: change.term,
-      from: Date.parse(change.at),
-      until: next === undefined ? null : Date.parse(next.at),
-    };
-  });
+  const starts = changes.map((change, index) => findStart(change, changes[index + 1]));
+  return changes.map((change, index) => ({
+    leader: change.kind === 'LOST' ? null : (change.leader?.name ?? null),
+    term: change.term,
+    from: findStart(change, changes[index + 1]),
+    until: starts[index + 1] ?? null,
+  }));
 }
 
 /** An interval with its left edge and its width, in percent of the timeline. */

@@ -1,7 +1,7 @@
-import type { LeadershipHistoryEntry, NodeSicknessReason } from '../graphql/operations.js';
+import type { LeadershipHistoryEntry } from '../graphql/operations.js';
 
 /** A time between two leaders. */
-export interface LeaderlessInterval {
+export interface LeaderlessInterval extends Pick<LeadershipHistoryEntry, 'cause' | 'reason'> {
   /** The name of the previous leader; null if unknown. */
   readonly from: string | null;
   /** The name of the new leader. */
@@ -11,8 +11,6 @@ export interface LeaderlessInterval {
   readonly term: number;
   /** The time at which the interval ended, in milliseconds since the epoch. */
   readonly at: number;
-  /** The health problem that made the previous leader resign; null if the change had another cause. */
-  readonly reason: NodeSicknessReason | null;
 }
 
 /** True if the entry ends a time without a leader whose length is known: by an election, or by a reconnect to the same leader. */
@@ -28,13 +26,14 @@ export function findLastLeaderlessInterval(
   const change = changes.findLast(endsLeaderlessInterval);
   if (change?.leader == null || change.leaderlessMs === null) return null;
 
-  const { leader, previousLeader, leaderlessMs, term, reason } = change;
+  const { leader, previousLeader, leaderlessMs, term, cause, reason } = change;
   return {
     from: previousLeader?.name ?? null,
     to: leader.name,
     ms: leaderlessMs,
     term,
     at: Date.parse(change.at),
+    cause,
     reason,
   };
 }

@@ -1,3 +1,4 @@
+import type { WriteOutage } from '../../write-outage.js';
 import type { Snapshot, TopologyState } from '../graphql/operations.js';
 
 /** The last snapshot of the cluster, and the connection to the gateway. */
@@ -10,9 +11,17 @@ export interface LiveState<S = Snapshot> {
   readonly snapshot: S | null;
   /** When the snapshot arrived, on the clock of the browser. */
   readonly receivedAt: number;
+  /** Why writes cannot happen; null while they can. Also known to a user who may not view the cluster. */
+  readonly writeOutage: WriteOutage | null;
 }
 
-export const initialLiveState: LiveState = { link: 'connecting', problem: '', snapshot: null, receivedAt: 0 };
+export const initialLiveState: LiveState = {
+  link: 'connecting',
+  problem: '',
+  snapshot: null,
+  receivedAt: 0,
+  writeOutage: null,
+};
 
 /** The part of a snapshot that is about one replica set. */
 export interface ShardSnapshot extends Omit<Snapshot, 'topologies'> {

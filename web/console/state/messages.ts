@@ -1,6 +1,7 @@
 import type {
   ArchiveState,
   LeadershipHistoryEntry,
+  LossCause,
   NodeState,
   NodeSicknessReason,
   SicknessState,
@@ -59,8 +60,13 @@ function formatShardSuffix(topologies: readonly TopologyState[]): string {
   return names.length === 0 ? '' : ` in ${names.join(', ')}`;
 }
 
-/** Returns a phrase such as `no leader in shard2`, or null if no request has to wait for a leader. */
-export function describeLeaderless(snapshot: Snapshot | null): string | null {
+/** Returns a phrase that says why requests must wait, such as `no leader in shard2`; null if they need not. */
+export function describeOutage({ link, snapshot, writeOutage }: LiveState): string | null {
+  if (link === 'lost' || writeOutage === 'gateway') return 'no connection';
+  return describeLeaderless(snapshot) ?? (writeOutage && 'the database is unavailable');
+}
+
+function describeLeaderless(snapshot: Snapshot | null): string | null {
   const topologies = snapshot?.topologies ?? [];
   if (hasLeaderForAllBuckets(topologies)) return null;
 
@@ -191,19 +197,43 @@ function describeSickness(name: string, { reason, seconds, obstacle }: SicknessS
 export const describeLeaderRoute = (via: string | null): string =>
   via === null ? 'reached directly' : `reached through ${via}`;
 
+const causeLabels: Readonly<Record<LossCause, string>> = {
+  DIED: 'died',
+  SILENT: 'fell silent',
+  QUORUM_LOST: 'lost its quorum',
+  RESIGNED: 'resigned',
+  SHUT_DOWN: 'was shut down',
+  TRANSFERRED: 'transferred its leadership',
+};
+
+/** True if an operator has asked for the change, which is then no failure. */
+export const isPlannedCause = (cause: LossCause | null): boolean =>
+  cause === 'TRANSFERRED' || cause === 'SHUT_DOWN';
+
+/** Returns a phrase that completes "The previous leader …", such as `resigned: slow disk`; null if no leader was lost. */
+export function describeCause({
+  cause,
+  reason,
+}: Pick<LeadershipHistoryEntry, 'cause' | 'reason'>): string | null {
+  if (cause === null) return null;
+  return reason === null ? causeLabels[cause] : `${causeLabels[cause]}: ${sicknessLabels[reason]}`;
+}
+
+/** Returns a phrase such as `600 ms without a leader`. A planned change can be over before the next poll, and then has no measured time. */
+export const describeLeaderlessTime = (ms: number): string =>
+  ms === 0 ? 'no noticeable pause' : `${formatTimeSpan(ms)} without a leader`;
+
 /** Describes one entry of the leadership history. */
 export function describeChange(change: LeadershipHistoryEntry): string {
-  const { kind, leader, previousLeader, term, leaderlessMs, isElection, via, reason } = change;
-  const previous = previousLeader?.name ?? '';
-  if (kind === 'LOST' || leader === null)
-    return reason === null
-      ? `Leader ${previous} was lost`
-      : `Leader ${previous} resigned: ${sicknessLabels[reason]}`;
+  const { leader, previousLeader, term, leaderlessMs, isElection, via } = change;
+  const cause = describeCause(change);
+  const loss = `${previousLeader?.name} ${cause}`;
+  if (leader === null) return `Leader ${loss}`;
   if (!isElection) return `Leader ${leader.name} is ${describeLeaderRoute(via)}`;
 
-  const cause = reason === null ? '' : `. ${previous} resigned: ${sicknessLabels[reason]}`;
-  const downtime = leaderlessMs === null ? '' : ` after ${formatTimeSpan(leaderlessMs)} without a leader`;
-  return `${leader.name} was elected in term ${term}${downtime}${cause}`;
+  const downtime = leaderlessMs === null ? '' : ` after ${describeLeaderlessTime(leaderlessMs)}`;
+  const election = `${leader.name} was elected in term ${term}${downtime}`;
+  return cause === null ? election : `${election}. ${loss}`;
 }
 
 /** Splits the code of an error about a row, such as `ORDER_LINE_NOT_FOUND`, into the type of the row and the problem. */

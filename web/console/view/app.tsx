@@ -3,6 +3,7 @@ import type { Abilities } from '../../fetch-spaces.js';
 import { type SpaceDescription, camelCaseToWords } from '../../spaces.js';
 import { askForSignIn } from '../../token-store.js';
 import { usePageAccess, ViewAs } from '../../view-as.js';
+import { watchWriteOutage } from '../../write-status.js';
 import { watchCluster } from '../api/watch-cluster.js';
 import type { ConsoleAddress } from '../state/address.js';
 import { initialLiveState, type LiveState } from '../state/live-state.js';
@@ -83,13 +84,14 @@ function chooseTab({ view }: ConsoleAddress, abilities: Abilities | null): Conso
   return view === 'cluster' ? 'cluster' : 'data';
 }
 
-/** Subscribes to the topology and the leadership history of the cluster while the component is mounted. */
+/** Subscribes to the topology and the leadership history of the cluster, and to outages of writes, while the component is mounted. */
 function useLiveClusterState(): LiveState {
   const [live, setLive] = useState(initialLiveState);
   useEffect(() => {
     const unmounted = new AbortController();
     const applyChanges = (changes: Partial<LiveState>) => setLive((before) => ({ ...before, ...changes }));
     void watchCluster(applyChanges, unmounted.signal);
+    void watchWriteOutage((writeOutage) => applyChanges({ writeOutage }), unmounted.signal);
     return () => unmounted.abort();
   }, []);
   return live;

@@ -1,16 +1,19 @@
 import { askForSignIn } from '../../token-store.js';
 import { usePageAccess, ViewAs } from '../../view-as.js';
 import { decodeViewer } from '../../viewer.js';
+import { writeOutageTexts } from '../../write-status.js';
 import type { TopologyState } from '../graphql/operations.js';
 import type { ConsoleAddress } from '../state/address.js';
-import { formatTimeSpan, formatTime, formatUptime } from '../state/format.js';
+import { formatTime, formatUptime } from '../state/format.js';
 import { findLastLeaderlessInterval } from '../state/leaderless-interval.js';
 import type { LiveState } from '../state/live-state.js';
 import {
+  describeCause,
   describeClusterStatus,
+  describeLeaderlessTime,
   describeTopologyDetails,
   hasQuorum,
-  sicknessLabels,
+  isPlannedCause,
 } from '../state/messages.js';
 import { Button } from './button.js';
 import { dropDrafts, signOut } from './drafts.js';
@@ -62,7 +65,7 @@ export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations 
             isCurrent: view === tab,
           }))}
         />
-        <ConnectionState link={live.link} hasProblems={problems.length > 0 || lacksQuorum} />
+        <ConnectionState live={live} hasProblems={problems.length > 0 || lacksQuorum} />
         <PageLinks />
         <ViewAs onChange={dropDrafts} />
         <TokenButton />
@@ -82,6 +85,7 @@ export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations 
           {live.link === 'live' && <HealthLabels topologies={live.snapshot?.topologies ?? []} />}
         </div>
       )}
+      <WriteOutageNotice outage={live.writeOutage} />
       {problems.length > 0 && <DeclarationProblems problems={problems} />}
     </header>
   );
@@ -112,7 +116,7 @@ function PageLinks() {
 /** How long the header mentions a failover: enough for a user who was in another window. */
 const failoverShownMs = 10 * 60_000;
 
-/** Reports a recent failover or re-election, because an election can be over before the user notices it. */
+/** Reports a recent failover, re-election or planned change, because an election can be over before the user notices it. */
 function LastFailover({ live: { snapshot, receivedAt } }: { live: LiveState }) {
   const now = useNow(60_000);
   if (snapshot === null) return null;
@@ -129,14 +133,19 @@ function LastFailover({ live: { snapshot, receivedAt } }: { live: LiveState }) {
   const time = formatTime(new Date(failover.at).toISOString(), snapshot.at);
   const isReelection = failover.from === failover.to;
   const outcome = isReelection ? `${failover.to} leads again` : `${failover.from} to ${failover.to}`;
+  const summary = `at ${time}: ${outcome}, ${describeLeaderlessTime(failover.ms)}`;
+  if (isPlannedCause(failover.cause)) {
+    return (
+      <p class="failover planned" data-testid="failover">
+        {failover.cause === 'TRANSFERRED' ? 'Transfer' : 'Shutdown'}
+        <span class="failover-details"> {summary}</span>{' '}
+      </p>
+    );
+  }
   return (
     <p class="failover" data-testid="failover">
       {isReelection ? 'Re-election' : 'Failover'}
-      <span class="failover-details">
-        {' '}
-        at {time}: {outcome}, {formatTimeSpan(failover.ms)} without a leader
-        {failover.reason !== null && ` (${failover.from} resigned: ${sicknessLabels[failover.reason]})`}
-      </span>{' '}
+      <span class="failover-details">{` ${summary} (${failover.from} ${describeCause(failover)})`}</span>{' '}
     </p>
   );
 }
@@ -183,12 +192,23 @@ const linkLabels = {
   connecting: 'Connecting',
   live: 'Online',
   degraded: 'Online, with problems',
+  blocked: 'Writes blocked',
   lost: 'Connection lost',
 };
 
-function ConnectionState({ link, hasProblems }: { link: LiveState['link']; hasProblems: boolean }) {
+function ConnectionState({
+  live: { link, writeOutage },
+  hasProblems,
+}: {
+  live: LiveState;
+  hasProblems: boolean;
+}) {
   if (link === 'forbidden') return null;
-  const state = link === 'live' && hasProblems ? 'degraded' : link;
+
+  let state: keyof typeof linkLabels = link;
+  const isBlocked = writeOutage !== null && writeOutage !== 'partial';
+  if (link === 'live' && isBlocked) state = 'blocked';
+  else if (link === 'live' && hasProblems) state = 'degraded';
   return (
     <span class={`link ${state}`} role="status" data-testid="link">
       {linkLabels[state]}
@@ -207,6 +227,19 @@ function DisconnectedNotice({ live: { problem, snapshot, receivedAt } }: { live:
         Reconnecting automatically.
       </span>
     </p>
+  );
+}
+
+/** The outer element always exists, because screen readers announce only changes within a status. */
+function WriteOutageNotice({ outage }: { outage: LiveState['writeOutage'] }) {
+  return (
+    <div class="write-outage" role="status" data-testid="write-outage">
+      {outage !== null && (
+        <p class="banner">
+          <strong>{writeOutageTexts[outage].headline}</strong> {writeOutageTexts[outage].details}
+        </p>
+      )}
+    </div>
   );
 }
 

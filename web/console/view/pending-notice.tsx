@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { formatTimeSpan } from '../state/format.js';
 import type { LiveState } from '../state/live-state.js';
-import { describeLeaderless, formatReasonAsSentence } from '../state/messages.js';
+import { describeOutage, formatReasonAsSentence } from '../state/messages.js';
 import { useNow } from './hooks.js';
 
 /** The delay before the notice appears. It is long enough for the debounce of typing plus a fast request. */
@@ -31,10 +31,10 @@ export function PendingNotice({ live, action }: Props) {
 }
 
 /** Returns why requests must wait: the gateway is unreachable, or the cluster has no leader. Null if neither applies. */
-function explainDelay({ link, problem, snapshot }: LiveState): string | null {
-  if (link === 'lost') return problem;
+function explainDelay(live: LiveState): string | null {
+  if (live.link === 'lost') return live.problem;
 
-  const leaderless = describeLeaderless(snapshot);
-  if (leaderless === null) return null;
-  return `${formatReasonAsSentence(leaderless)} The request is queued.`;
+  const outage = describeOutage(live);
+  if (outage === null) return null;
+  return `${formatReasonAsSentence(outage)} The request waits, and fails if that takes too long.`;
 }

@@ -182,7 +182,7 @@ test('nothing is green without a quorum', async () => {
   loseQuorum();
   await page.getByText('No leader: quorum lost').waitFor();
   expect(await findGreenElements(page)).toEqual([]);
-  expect(await page.getByTestId('link').textContent()).toBe('Online, with problems');
+  await page.getByTestId('link').getByText('Writes blocked').waitFor();
 });
 
 test('the header calls the election of the same leader a re-election', async () => {

@@ -17,8 +17,9 @@ afterAll(() => place?.leave());
 // After the gateway: hooks run in reverse order, and an open page without its gateway logs errors.
 const open = useBrowser();
 
-const press = (page: Page, action: string, node: string) =>
-  page.getByRole('button', { name: `${action} ${node}`, exact: true }).click();
+const findButton = (page: Page, action: string, node: string) =>
+  page.getByRole('button', { name: `${action} ${node}`, exact: true });
+const press = (page: Page, action: string, node: string) => findButton(page, action, node).click();
 
 test('under npm start, the console kills, starts, freezes and resumes a node', async () => {
   const { page } = await open(`${place.url}/#view=cluster`);
@@ -44,6 +45,50 @@ test('under npm start, the console kills, starts, freezes and resumes a node', a
   await page.locator(`[data-testid=node-${before}]`, { hasText: 'frozen' }).waitFor();
   await press(page, 'Resume', before);
   await state(before, 'follower');
+});
+
+/** Opens the Cluster view, and returns it with the name of a follower. */
+async function openCluster() {
+  const { page } = await open(`${place.url}/#view=cluster`);
+  await page.locator('.drawing .node.follower').nth(1).waitFor();
+  const follower = (await page.locator('.drawing .node.follower').first().getAttribute('data-node')) ?? '';
+  return { page, follower };
+}
+
+test('the second click of a double click on Start does not kill the node', async () => {
+  const { page, follower } = await openCluster();
+  await press(page, 'Kill', follower);
+  await press(page, 'Start', follower);
+  const requests: string[] = [];
+  await findButton(page, 'Kill', follower).hover();
+  page.on('request', (request) => request.method() === 'POST' && requests.push(request.url()));
+  await page.mouse.down({ clickCount: 2 });
+  await page.mouse.up({ clickCount: 2 });
+
+  await page.locator(`.drawing .node.follower[data-node=${follower}]`).waitFor();
+  expect(requests).toEqual([]);
+  expect(await place.nodeProcesses()).toHaveLength(3);
+});
+
+test('a tab offers Start after another tab has killed a frozen node', async () => {
+  const { page, follower } = await openCluster();
+  await press(page, 'Freeze', follower);
+  await page.locator(`.drawing .node.unreachable[data-node=${follower}]`).waitFor();
+  const other = await open(page.url());
+  await press(other.page, 'Kill', follower);
+
+  await press(page, 'Start', follower);
+  await findButton(other.page, 'Freeze', follower).waitFor();
+});
+
+test('a transfer is not shown as a failover', async () => {
+  const { page, follower } = await openCluster();
+  const before = await leaderInDrawing(page);
+  await press(page, 'Make leader', follower);
+  const badge = page.locator('[data-testid=failover].planned');
+  await badge.getByText(`${before} to ${follower}`).waitFor();
+  expect(await badge.innerText()).toMatch(/^Transfer at /);
+  await page.locator('.changes .planned').getByText('transferred its leadership').waitFor();
 });
 
 test('requests from other origins are rejected', async () => {

@@ -90,7 +90,7 @@ describe('when the leader is lost', () => {
     await page.getByRole('button', { name: 'Add employee' }).click();
     await fillIn(page, { name: 'Patience', position: 'Waiter', salary: '4000' });
     await page.keyboard.press('Enter');
-    await page.locator('dialog [data-testid=pending]', { hasText: 'The request is queued' }).waitFor();
+    await page.locator('dialog [data-testid=pending]', { hasText: 'The request waits' }).waitFor();
     await cluster().restart(...killed);
     await dialog(page).waitFor({ state: 'detached' });
     await page.locator('[role=status]', { hasText: 'Patience was added' }).waitFor();
@@ -110,7 +110,7 @@ describe('when the leader is lost', () => {
     try {
       await page.keyboard.press('Enter');
       const pending = page.locator('dialog [data-testid=pending]');
-      await pending.filter({ hasText: /Saving…|The request is queued/ }).waitFor();
+      await pending.filter({ hasText: /Saving…|The request waits/ }).waitFor();
       expect(await dialog(page).getByRole('button', { name: 'Stop waiting' }).count()).toBe(1);
       cluster().thaw(follower);
       await dialog(page).waitFor({ state: 'detached' });

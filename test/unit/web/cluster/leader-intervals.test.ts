@@ -21,6 +21,12 @@ test('each change starts an interval that ends at the next change', () => {
   ]);
 });
 
+test('a time without a leader begins when the leader failed, not when that was noticed', () => {
+  const freeze = [elected(1, 'a'), lost(2, 'a', { second: 30 }), elected(3, 'b', { second: 31, ms: 2_000 })];
+  const [led, leaderless] = toLeaderIntervals(freeze);
+  expect([led?.until, leaderless?.from]).toEqual([instant(29), instant(29)]);
+});
+
 describe('the last time without a leader', () => {
   test('is the last completed one, with the leaders before and after it', () => {
     const last = findLastLeaderlessInterval([...changes, lost(4, 'b')]);

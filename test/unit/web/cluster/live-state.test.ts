@@ -8,6 +8,7 @@ const live = selectShardState(
     problem: '',
     snapshot: { topologies: [topology(['a'], { leader: null })], history: [lost(1, 'a')], at: at(4) },
     receivedAt: 10_000,
+    writeOutage: null,
   },
   null,
 );

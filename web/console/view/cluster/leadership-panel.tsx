@@ -3,7 +3,7 @@ import { formatTimeSpan, formatTime, splitDuration } from '../../state/format.js
 import { toLeaderIntervals, chooseTimelineSpanMs, layOutTimeline } from '../../state/leader-intervals.js';
 import { findLastLeaderlessInterval } from '../../state/leaderless-interval.js';
 import { findLeaderlessStart, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
-import { describeLeaderRoute, sicknessLabels } from '../../state/messages.js';
+import { describeCause, describeLeaderRoute, isPlannedCause } from '../../state/messages.js';
 import { useNow } from '../hooks.js';
 
 const maxListedChanges = 8;
@@ -43,7 +43,7 @@ function LeaderlessTime({ snapshot: { topology, history }, since }: LeaderlessTi
   const now = useNow(since === null ? null : stopwatchIntervalMs);
   if (topology.leader === null) {
     const duration = since === null ? { value: '–', unit: '' } : splitDuration(now - since);
-    return <KeyFigure {...duration} caption="No leader. Requests are queued." class="open" />;
+    return <KeyFigure {...duration} caption="No leader. Writes cannot happen now." class="open" />;
   }
 
   const lastGap = findLastLeaderlessInterval(history);
@@ -52,10 +52,15 @@ function LeaderlessTime({ snapshot: { topology, history }, since }: LeaderlessTi
     return <KeyFigure value="0" unit="interruptions" caption={caption} />;
   }
 
-  const { value, unit } = splitDuration(lastGap.ms);
   const hasLeaderChanged = lastGap.from !== null && lastGap.from !== lastGap.to;
   const transition = hasLeaderChanged ? `${lastGap.from} to ${lastGap.to}` : `before ${lastGap.to}`;
-  return <KeyFigure value={value} unit={unit} caption={`Last time without a leader (${transition})`} />;
+  // A planned change can be over before the next poll.
+  if (lastGap.ms === 0) {
+    return (
+      <KeyFigure value="No" unit="noticeable pause" caption={`Last change of the leader (${transition})`} />
+    );
+  }
+  return <KeyFigure {...splitDuration(lastGap.ms)} caption={`Last time without a leader (${transition})`} />;
 }
 
 function KeyFigure(props: { value: string; unit: string; caption: string; class?: string }) {
@@ -110,47 +115,60 @@ function Timeline({ snapshot: { history, at } }: { snapshot: ShardSnapshot }) {
   );
 }
 
-function RecentChanges({ snapshot }: { snapshot: ShardSnapshot }) {
-  const newestFirst = snapshot.history.slice(-maxListedChanges).toReversed();
+function RecentChanges({ snapshot: { history, at } }: { snapshot: ShardSnapshot }) {
+  const items = history.map((change, index) => (
+    <li
+      key={change.sequence}
+      class={`${change.kind.toLowerCase()} ${isPlannedCause(change.cause) ? 'planned' : ''}`}
+    >
+      <time dateTime={change.at}>{formatTime(change.at, at)}</time>
+      {change.kind === 'LOST' ? (
+        <LeaderLost change={change} />
+      ) : (
+        <LeaderFound change={change} before={history[index - 1]} />
+      )}
+      <span class="muted">term {change.term}</span>
+    </li>
+  ));
   return (
     <ol class="changes" aria-label="Changes of leadership, newest first">
-      {newestFirst.map((change) => (
-        <li key={change.sequence} class={change.kind === 'LOST' ? 'lost' : 'elected'}>
-          <time dateTime={change.at}>{formatTime(change.at, snapshot.at)}</time>
-          {change.kind === 'LOST' ? <LeaderLost change={change} /> : <LeaderFound change={change} />}
-          <span class="muted">term {change.term}</span>
-        </li>
-      ))}
+      {items.slice(-maxListedChanges).toReversed()}
     </ol>
   );
 }
 
-/** Describes the loss of a leader. `reason` is the health problem for which the leader has resigned, if any. */
-function LeaderLost({ change: { previousLeader, reason } }: { change: LeadershipHistoryEntry }) {
+function LeaderLost({ change }: { change: LeadershipHistoryEntry }) {
   return (
     <span>
-      <strong>{previousLeader?.name ?? 'The leader'}</strong>{' '}
-      {reason === null ? 'lost' : `resigned: ${sicknessLabels[reason]}`}
+      <strong>{change.previousLeader?.name ?? 'The leader'}</strong> {describeCause(change)}
     </span>
   );
+}
+
+interface LeaderFoundProps {
+  readonly change: LeadershipHistoryEntry;
+  /** The preceding entry of the history. */
+  readonly before: LeadershipHistoryEntry | undefined;
 }
 
 /**
  * Describes an election, or a new route from the gateway to the same leader.
  * `via` is the node through which the gateway reaches the leader, or null for a direct connection.
  */
-function LeaderFound({ change }: { change: LeadershipHistoryEntry }) {
-  const { leader, previousLeader, leaderlessMs, isElection, via, reason } = change;
-  // An election always shows the time without a leader. A new route shows that time only if the leader was unreachable in between.
-  const followsGap = leaderlessMs !== null && (isElection || leaderlessMs > 0);
+function LeaderFound({ change, before }: LeaderFoundProps) {
+  const { leader, previousLeader, leaderlessMs, isElection, via } = change;
+  const followsGap = leaderlessMs !== null && leaderlessMs > 0;
+  // A planned change can come without a loss, and an election can know more than the loss before it.
+  const cause = describeCause(change);
+  const isCauseListed = before?.kind === 'LOST' && describeCause(before) === cause;
   return (
     <span>
       <strong>{leader?.name ?? 'A leader'}</strong> {isElection ? 'elected' : describeLeaderRoute(via)}{' '}
       {followsGap && <span class="muted">after {formatTimeSpan(leaderlessMs)}</span>}
       {isElection && via !== null && <small class="cause">{describeLeaderRoute(via)}</small>}
-      {reason !== null && (
+      {cause !== null && !isCauseListed && (
         <small class="cause">
-          {previousLeader?.name} resigned: {sicknessLabels[reason]}
+          {previousLeader?.name} {cause}
         </small>
       )}
     </span>

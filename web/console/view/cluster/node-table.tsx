@@ -151,9 +151,19 @@ const actionsByProcessState: Readonly<Record<LocalNodeInfo['state'], readonly No
 
 const actionLabels = { freeze: 'Freeze', resume: 'Resume', kill: 'Kill', start: 'Start' };
 
+/** An action puts another button under the pointer, such as Kill in place of Start. The second click of a double click is not meant for it. */
+function ignoreRepeatedClick(event: MouseEvent): void {
+  if (event.detail > 1) event.stopPropagation();
+}
+
+/** A held key would likewise press each button that gets the focus. */
+function ignoreRepeatedKey(event: KeyboardEvent): void {
+  if (event.repeat && event.key === 'Enter') event.preventDefault();
+}
+
 function ActionsCell({ node: { name }, processState, canMakeLeader, actions }: NodeRowProps) {
   return (
-    <td class="actions">
+    <td class="actions" onClickCapture={ignoreRepeatedClick} onKeyDownCapture={ignoreRepeatedKey}>
       {canMakeLeader && (
         <Button kind="small" isDisabled={actions.isBusy} onPress={() => actions.makeLeader(name)}>
           Make leader<span class="visually-hidden"> {name}</span>

@@ -4,12 +4,14 @@ import type { TopologyState } from '../../graphql/operations.js';
 
 /**
  * Tracks the Tarantool processes that `npm start` runs on a developer's machine. `localNodes` is null until they are listed,
- * and always in other deployments. The list is fetched again when a node becomes reachable or unreachable.
+ * and always in other deployments. The list is fetched again with each new `topology`, which arrives at least every second: a
+ * process can change without a change of the topology, as when another tab kills a frozen node.
  * Nothing is listed while `topology` is null.
  */
 export function useLocalNodes(topology: TopologyState | null) {
   const [localNodes, setLocalNodes] = useState<readonly LocalNodeInfo[] | null>(null);
   const updateCount = useRef(0);
+  const isRefreshing = useRef(false);
 
   const [isLocalCluster, setIsLocalCluster] = useState(false);
   useEffect(() => void hasLocalNodes().then(setIsLocalCluster), []);
@@ -21,16 +23,18 @@ export function useLocalNodes(topology: TopologyState | null) {
 
   async function refresh(): Promise<void> {
     const updateCountBefore = updateCount.current;
-    const nodes = await listLocalNodes();
+    isRefreshing.current = true;
+    const nodes = await listLocalNodes().finally(() => {
+      isRefreshing.current = false;
+    });
     // An action such as "Kill" can have stored a newer list while this request was in flight.
     const isStale = updateCount.current !== updateCountBefore;
     if (nodes !== null && !isStale) updateLocalNodes(nodes);
   }
 
-  const reachabilityKey = topology?.nodes.map(({ name, reachable }) => `${name} ${reachable}`).join();
   useEffect(() => {
-    if (isLocalCluster && topology !== null) void refresh();
-  }, [isLocalCluster, reachabilityKey]);
+    if (isLocalCluster && topology !== null && !isRefreshing.current) void refresh();
+  }, [isLocalCluster, topology]);
 
   return { localNodes, updateLocalNodes };
 }

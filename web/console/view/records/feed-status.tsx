@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { LiveState } from '../../state/live-state.js';
 import { describeMarks } from '../../state/marked-rows.js';
-import { describeLeaderless } from '../../state/messages.js';
+import { describeOutage } from '../../state/messages.js';
 import type { RecordsState } from './use-records.js';
 
 /** The minimum time between two announcements to screen readers. */
@@ -9,7 +9,8 @@ const announcementIntervalMs = 10_000;
 
 /** Shows whether a list receives live updates, and tells screen readers how many rows are new, changed or gone. */
 export function FeedStatus({ live, records }: { live: LiveState; records: RecordsState }) {
-  const interruption = describeClusterOutage(live) ?? records.interruption;
+  // The subscription of the list does not report an outage: it only waits.
+  const interruption = describeOutage(live) ?? records.interruption;
   const statusText = interruption === null ? 'Live' : `Not live: ${interruption}`;
   const announcement = useThrottledAnnouncement(describeMarks(records.rows));
 
@@ -23,15 +24,6 @@ export function FeedStatus({ live, records }: { live: LiveState; records: Record
       </span>
     </>
   );
-}
-
-/**
- * Describes a lost connection or a missing leader; returns null if there is neither. The subscription of the list
- * does not report these outages: it only waits.
- */
-function describeClusterOutage({ link, snapshot }: LiveState): string | null {
-  if (link === 'lost') return 'no connection';
-  return describeLeaderless(snapshot);
 }
 
 /** Returns the text to announce, or ''. An announcement stays for the interval; texts that come and go meanwhile are skipped. */

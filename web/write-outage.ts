@@ -1,0 +1,2 @@
+/** Why writes cannot happen. `partial` means that some shards still accept writes. */
+export type WriteOutage = 'database' | 'partial' | 'gateway';
