@@ -3,7 +3,7 @@ import type { Outcome } from '../testkit/history.js';
 import { type BatchRead, checkBatches } from './checks/check-batches.js';
 import { checkCounters } from './checks/check-counters.js';
 import { type FeedHistory, checkFeed } from './checks/check-feed.js';
-import { checkExplanations, explainFaults } from './checks/check-leadership.js';
+import { checkExplanations, explainFaults } from './faults/check-leadership.js';
 import { checkLiveQuery } from './checks/check-live-queries.js';
 import { checkProgress, leavesMajority } from './faults/check-progress.js';
 import { checkReferences } from './checks/check-references.js';

@@ -66,6 +66,7 @@ export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations 
           }))}
         />
         <ConnectionState live={live} hasProblems={problems.length > 0 || lacksQuorum} />
+        {!showsCluster && <WriteOutageNotice outage={live.writeOutage} />}
         <PageLinks />
         <ViewAs onChange={dropDrafts} />
         <TokenButton />
@@ -76,6 +77,7 @@ export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations 
             <span class="status-dot" aria-hidden="true" />
             {headline}
           </p>
+          <WriteOutageNotice outage={live.writeOutage} />
           {live.link === 'lost' ? (
             <DisconnectedNotice live={live} />
           ) : (
@@ -85,7 +87,6 @@ export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations 
           {live.link === 'live' && <HealthLabels topologies={live.snapshot?.topologies ?? []} />}
         </div>
       )}
-      <WriteOutageNotice outage={live.writeOutage} />
       {problems.length > 0 && <DeclarationProblems problems={problems} />}
     </header>
   );
@@ -230,16 +231,17 @@ function DisconnectedNotice({ live: { problem, snapshot, receivedAt } }: { live:
   );
 }
 
-/** The outer element always exists, because screen readers announce only changes within a status. */
+/** The element always exists, because screen readers announce only changes within a status. */
 function WriteOutageNotice({ outage }: { outage: LiveState['writeOutage'] }) {
+  const texts = outage === null ? null : writeOutageTexts[outage];
   return (
-    <div class="write-outage" role="status" data-testid="write-outage">
-      {outage !== null && (
-        <p class="banner">
-          <strong>{writeOutageTexts[outage].headline}</strong> {writeOutageTexts[outage].details}
-        </p>
+    <p class="write-outage" role="status" data-testid="write-outage" title={texts?.details}>
+      {texts !== null && (
+        <>
+          <strong>{texts.headline}</strong> <span class="outage-details">{texts.details}</span>
+        </>
       )}
-    </div>
+    </p>
   );
 }
 

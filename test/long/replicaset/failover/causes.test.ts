@@ -1,6 +1,6 @@
 // @module-tag tarantool-2: there, our own code elects leaders and confirms writes.
 import { afterAll, afterEach, assert, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { computeToleranceMs } from '../../../../tools/chaos/checks/check-leadership.js';
+import { computeToleranceMs } from '../../../../tools/chaos/faults/check-leadership.js';
 import { checkSubscribers, type ReceivedEvent } from '../../../../tools/chaos/checks/check-subscribers.js';
 import { SubscriptionRecorder } from '../../../../tools/chaos/clients/subscription-recorder.js';
 import { GraphQLClient } from '../../../../tools/testkit/graphql-client.js';

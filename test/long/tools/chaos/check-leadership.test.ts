@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { checkExplanations, explainFaults } from '../../../../tools/chaos/checks/check-leadership.js';
+import { checkExplanations, explainFaults } from '../../../../tools/chaos/faults/check-leadership.js';
 import type { ReceivedEvent } from '../../../../tools/chaos/checks/check-subscribers.js';
 import { measureWriteGaps } from '../../../../tools/chaos/faults/write-gaps.js';
 import { injected, received } from './run-fixture.js';

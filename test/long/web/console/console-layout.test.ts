@@ -128,6 +128,7 @@ describe.each([390, 768, 1280])('at %i px, nothing moves or is covered', (width)
 
     loseQuorum(gateway);
     await page.getByText('No leader: quorum lost').waitFor();
+    await page.getByTestId('write-outage').getByText('Writes cannot happen now').waitFor();
     await expectSteadyAfter('the loss of the quorum');
 
     await gateway.stop();

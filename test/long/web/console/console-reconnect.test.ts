@@ -33,7 +33,7 @@ test('after a gateway restart, the console reconnects and shows the leader chang
     await page.locator('[data-testid=answered-by]', { hasText: `Answered by ${next}` }).waitFor();
     await page.getByRole('rowheader', { name: 'Missed' }).waitFor();
     await untilFeed(page, 'Live');
-    expect(await page.locator('[role=alert]').count()).toBe(0);
+    expect(await page.locator('[role=alert]').allTextContents()).toEqual([]);
   } finally {
     await second.stop();
   }

@@ -1,8 +1,8 @@
 /** Compares the events of `leadershipChanged` with the faults that were injected, and with the pauses of the timed writer. */
 import type { CauseValue } from '../../../src/leadership/cause.type.js';
-import type { PlannedFault } from '../faults/schedule.js';
-import type { WriteGap } from '../faults/write-gaps.js';
-import type { ReceivedEvent } from './check-subscribers.js';
+import type { PlannedFault } from './schedule.js';
+import type { WriteGap } from './write-gaps.js';
+import type { ReceivedEvent } from '../checks/check-subscribers.js';
 
 /** A fault that has deposed the leader, with what a subscriber was told. */
 export interface ExplainedFault {
