@@ -11,7 +11,7 @@ const outagePollIntervalMs = 500;
 /** The route reads memory only, so a gateway that needs longer serves no write either. */
 const timeoutMs = 5_000;
 
-const waitingAdvice = 'A request waits, and fails if that takes too long. This page recovers by itself.';
+const waitingAdvice = 'Requests wait, and can fail. This page recovers by itself.';
 
 /** What a page says during an outage. */
 export const writeOutageTexts: Readonly<Record<WriteOutage, { headline: string; details: string }>> = {
