@@ -1,7 +1,16 @@
-import { type DocumentNode, Kind, type OperationDefinitionNode, OperationTypeNode } from 'graphql';
+import { type DocumentNode, Kind, type OperationDefinitionNode, OperationTypeNode, parse } from 'graphql';
 
 /** How an operation responds: with one result, with a series of events, or with results that replace each other. */
 export type Delivery = 'once' | 'events' | 'live';
+
+/** Returns null for a syntax error, which the gateway then reports. */
+export function parseOrNull(text: string): DocumentNode | null {
+  try {
+    return parse(text);
+  } catch {
+    return null;
+  }
+}
 
 export const listOperations = ({ definitions }: DocumentNode): readonly OperationDefinitionNode[] =>
   definitions.filter((definition) => definition.kind === Kind.OPERATION_DEFINITION);

@@ -1,5 +1,7 @@
 /* The status line of the GraphQL editors. It shows the latest notice of each topic. */
 
+import { watchWriteOutage, writeOutageTexts } from './write-status.js';
+
 const noticesByTopic = new Map<string, HTMLElement>();
 
 /** Shows a notice in place of the previous notice of its topic. */
@@ -10,6 +12,24 @@ export function showNotice(topic: string, ...content: readonly (string | Node)[]
   notice.append(...content);
   noticesByTopic.set(topic, notice);
   document.querySelector('#link')?.append(notice);
+}
+
+/** Shows a notice with a button that removes it. */
+export function showDismissibleNotice(topic: string, text: string): void {
+  const button = document.createElement('button');
+  button.textContent = 'Dismiss';
+  button.addEventListener('click', () => clearNotice(topic));
+  showNotice(topic, text, ' ', button);
+}
+
+/** Shows a notice whenever writes cannot happen, for as long as the page is open. */
+export function reportWriteOutages(): void {
+  void watchWriteOutage((outage) => {
+    if (outage === null) return clearNotice('writes');
+    const { headline, details } = writeOutageTexts[outage];
+    const liveQueries = outage === 'gateway' ? '' : ' Until then, a live query can show outdated results.';
+    showNotice('writes', `${headline} ${details}${liveQueries}`);
+  });
 }
 
 export function clearNotice(topic: string): void {

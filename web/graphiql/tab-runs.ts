@@ -3,7 +3,9 @@
  * left. The status line says that it has ended.
  */
 
+import type { Observable } from '@graphiql/toolkit';
 import type { Delivery } from '../editor-operation.js';
+import { type ResultListener, toErrorResult } from '../editor-requests.js';
 import { clearNotice, showNotice } from '../editor-status.js';
 import { serializeTab } from './monaco.js';
 
@@ -17,17 +19,22 @@ interface Run {
   /** The texts of the tab at the start. */
   readonly texts: string;
   readonly delivery: Delivery;
-  readonly controller: AbortController;
+  readonly signal: AbortSignal;
+  /** Aborts the signal, and tells GraphiQL that the operation has ended. */
+  readonly stop: () => void;
+}
+
+interface Observer {
+  next(result: unknown): void;
+  complete(): void;
 }
 
 const notices: Readonly<Record<Delivery, string>> = {
-  once: 'The response is not shown, because you chose a tab before it arrived. A mutation may have been applied.',
+  once: 'The response is not shown, because you chose a tab before it arrived.',
   events:
     'The subscription has stopped, because you chose a tab. To keep it running, use a second browser tab.',
   live: 'The live query has stopped, because you chose a tab. To keep it running, use a second browser tab.',
 };
-
-const end = { done: true, value: undefined } as const;
 
 let selectedTabId: string | undefined;
 let currentRun: Run | null = null;
@@ -37,51 +44,53 @@ export function noteTabs({ tabs, activeTabIndex }: Tabs): void {
   selectedTabId = tabs[activeTabIndex]?.id;
   if (currentRun === null) return;
 
-  const { tabId, delivery, controller } = currentRun;
+  const { tabId, delivery, signal, stop } = currentRun;
   // GraphiQL has just stopped the run if the user has clicked an existing tab, even the selected tab.
-  if (tabId === selectedTabId && !controller.signal.aborted) return;
-  controller.abort();
+  if (tabId === selectedTabId && !signal.aborted) return;
+  stop();
   const isTabOpen = tabs.some(({ id }) => id === tabId);
   if (isTabOpen) showNotice('run', notices[delivery]);
 }
 
 export function stopOutdatedRun(): void {
-  if (currentRun !== null && currentRun.texts !== serializeTab()) currentRun.controller.abort();
+  if (currentRun !== null && currentRun.texts !== serializeTab()) currentRun.stop();
 }
 
-/** Returns the results that arrive until the user stops the operation, or leaves the tab that is selected now. */
-export function endWithTab<Result>(
-  results: AsyncIterable<Result>,
+/** Returns the results of an operation that runs until the user stops it, or leaves the tab that is selected now. */
+export function runInSelectedTab(
+  runOperation: (listener: ResultListener) => Promise<void>,
   delivery: Delivery,
-): AsyncIterableIterator<Result> {
-  const source = results[Symbol.asyncIterator]();
-  const controller = new AbortController();
-  let endWait: ((last: typeof end) => void) | undefined;
-  controller.signal.addEventListener('abort', () => {
-    endWait?.(end);
-    void source.return?.();
-  });
-  clearNotice('run');
+): Observable<object> {
+  function subscribe(given?: Observer | ((result: object) => void)) {
+    if (typeof given !== 'object') throw new TypeError('GraphiQL has passed no observer');
+    const observer = given;
+    const controller = new AbortController();
+    const { signal } = controller;
+    const run = { tabId: selectedTabId, texts: serializeTab(), delivery, signal, stop };
+    currentRun = run;
+    clearNotice('run');
 
-  const run = { tabId: selectedTabId, texts: serializeTab(), delivery, controller };
-  const iterator: AsyncIterableIterator<Result> = {
-    [Symbol.asyncIterator]: () => iterator,
-    async next() {
-      // The user can act only during this wait, because GraphiQL asks for the next result at once.
-      currentRun = run;
-      try {
-        return await new Promise<IteratorResult<Result>>((resolve, reject) => {
-          endWait = resolve;
-          source.next().then(resolve, reject);
-        });
-      } finally {
-        currentRun = null;
-      }
-    },
-    async return() {
+    function unsubscribe(): void {
       controller.abort();
-      return end;
-    },
-  };
-  return iterator;
+      // If a click on a tab has stopped the run, GraphiQL calls `noteTabs` before this microtask.
+      queueMicrotask(() => {
+        if (currentRun === run) currentRun = null;
+      });
+    }
+    function stop(): void {
+      if (signal.aborted) return;
+      unsubscribe();
+      observer.complete();
+    }
+    function onResult(result: unknown): void {
+      if (!signal.aborted) observer.next(result);
+    }
+
+    // GraphiQL would show an exception with its stack.
+    void runOperation({ signal, onResult })
+      .catch((error: unknown) => onResult(toErrorResult(error)))
+      .then(stop);
+    return { unsubscribe };
+  }
+  return { subscribe };
 }

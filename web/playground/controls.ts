@@ -2,10 +2,12 @@
 
 import { parse } from 'graphql';
 import { type FocusedEditor, repairKeys } from '../editor-keys.js';
+import { ignoreRepeatedPresses } from '../editor-mutations.js';
+import { toErrorResult } from '../editor-requests.js';
 import { fetchServedText } from './large-schema-tab.js';
 import { isLargeSchema } from './large-schema.js';
 import { dispatch, type DocsSubject, type Hints, intercept } from './library.js';
-import { formatCurl, parseHeaders, parseRequest, toErrorResult } from './request.js';
+import { formatCurl, parseHeaders, parseRequest } from './request.js';
 import { showResult, stopOutdatedRun } from './runs.js';
 import { repairSchemaTab } from './schema-tab.js';
 import { fetchIntrospection } from './schema.js';
@@ -15,6 +17,7 @@ import { getGlobalHeaders } from './settings.js';
 const maxHints = 200;
 
 export function repairControls(): void {
+  ignoreRepeatedPresses('[title^="Execute Query"]');
   repairKeys({ hintSelector: '.CodeMirror-hint', findFocusedEditor, stopOutdatedRun });
   removeClosedHints();
   limitHints();

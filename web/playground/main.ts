@@ -1,6 +1,6 @@
 /* The entry point of the GraphQL Playground page. It loads the prebuilt script of that editor, and configures it for the gateway. */
 
-import { clearNotice, showNotice } from '../editor-status.js';
+import { clearNotice, reportWriteOutages, showNotice } from '../editor-status.js';
 import { chooseEditorStorage } from '../editor-storage.js';
 import { fetchReferredIds } from '../example-references.js';
 import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
@@ -14,6 +14,7 @@ import { dispatch } from './library.js';
 import { takeOverRuns } from './runs.js';
 import { reloadSchema, repairSchemaLoading } from './schema.js';
 import { applyDefaultSettings, repairSettings } from './settings.js';
+import { hasStoredTabs, mergeStoredState } from './storage.js';
 import { gatewayEndpoint as endpoint } from './transport.js';
 
 document.title = `GraphQL Playground · ${await loadProjectName()}`;
@@ -42,17 +43,17 @@ function openEditor(): void {
   repairControls();
   showServedTextOfLargeSchemas();
 
-  // Playground stores the tabs of all endpoints in one JSON text, which has the URL of each endpoint.
-  const hasStoredTabs = localStorage.getItem('graphql-playground')?.includes(`"${endpoint}"`) === true;
+  mergeStoredState();
+  const isFirstVisit = !hasStoredTabs();
   window.GraphQLPlayground.init(document.querySelector('#root'), {
     endpoint,
     setTitle: false,
     // `tabs` would replace the stored tabs and history, so the examples are passed only on the first visit.
-    tabs: hasStoredTabs
-      ? undefined
-      : buildEditorExamples(spaces ?? [], referredIds).map((example) => ({ ...example, endpoint })),
+    tabs: isFirstVisit
+      ? buildEditorExamples(spaces ?? [], referredIds).map((example) => ({ ...example, endpoint }))
+      : undefined,
   });
-  if (!hasStoredTabs) applyDefaultSettings();
+  if (isFirstVisit) applyDefaultSettings();
   repairSchemaLoading();
   buildLargeSchemasLazily();
 
@@ -63,6 +64,7 @@ function openEditor(): void {
     dispatch('EDIT_VARIABLES', { variables });
   }
 
+  reportWriteOutages();
   void watchSchema(reloadSchema);
 }
 

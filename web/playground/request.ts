@@ -1,9 +1,10 @@
 /* Turns the texts of a tab into a request. Playground itself ignores a text that it cannot parse. */
 
-import { GraphQLError, type OperationDefinitionNode, parse } from 'graphql';
+import { type OperationDefinitionNode, parse } from 'graphql';
 import { isObject, parseJson } from '../../src/base/json.js';
 import { quoteForShell } from '../../src/base/shell-words.js';
 import { decideDelivery, type Delivery, listOperations } from '../editor-operation.js';
+import type { EditorRequest } from '../editor-requests.js';
 
 export interface TabTexts {
   readonly endpoint: string;
@@ -18,15 +19,7 @@ export interface OperationChoice {
   readonly position?: number;
 }
 
-export interface TabRequest {
-  readonly endpoint: string;
-  /** The names are in lower case. */
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body: {
-    readonly query: string;
-    readonly variables: Readonly<Record<string, unknown>>;
-    readonly operationName: string | null;
-  };
+export interface TabRequest extends EditorRequest {
   readonly delivery: Delivery;
 }
 
@@ -92,11 +85,4 @@ export function formatCurl({ endpoint, headers, body, delivery }: TabRequest): s
   for (const [name, value] of Object.entries(allHeaders)) words.push('-H', `${name}: ${value}`);
   words.push('--data-binary', JSON.stringify(body));
   return words.map(quoteForShell).join(' ');
-}
-
-/** Returns an error of this page in the shape of a GraphQL response. */
-export function toErrorResult(error: unknown): object {
-  if (error instanceof GraphQLError) return { errors: [error.toJSON()] };
-  const message = error instanceof Error ? error.message : String(error);
-  return { errors: [{ message }] };
 }

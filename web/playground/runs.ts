@@ -3,16 +3,12 @@
  * lines, knows no `@live`, never reconnects, and adds each event to the history.
  */
 
+import { sendOnce } from '../editor-mutations.js';
+import { reopenWhileRetryable, type ResultListener, toErrorResult } from '../editor-requests.js';
 import { clearNotice, showNotice } from '../editor-status.js';
 import { dispatch, intercept, renderOnce } from './library.js';
-import {
-  type OperationChoice,
-  parseRequest,
-  type TabRequest,
-  type TabTexts,
-  toErrorResult,
-} from './request.js';
-import { fetchResult, streamResults } from './transport.js';
+import { type OperationChoice, parseRequest, type TabRequest, type TabTexts } from './request.js';
+import { assertOwnOrigin, fetchResult, streamResults } from './transport.js';
 
 interface Run {
   readonly sessionId: string;
@@ -68,8 +64,10 @@ async function runSelectedTab(choice: OperationChoice): Promise<void> {
   dispatch('START_QUERY', { queryRunning: true });
   try {
     const request = parseRequest(session, choice);
+    assertOwnOrigin(request.endpoint);
     dispatch('ADD_HISTORY_ITEM', { session: session.set('operationName', request.body.operationName) });
-    if (request.delivery === 'once') showResult(sessionId, await fetchResult(request, signal));
+    if (request.delivery === 'once')
+      showResult(sessionId, await sendOnce(request, { send: fetchResult, signal }));
     else await listen(request, { sessionId, signal });
   } catch (error) {
     if (!signal.aborted) showResult(sessionId, toErrorResult(error));
@@ -82,26 +80,29 @@ function listen(request: TabRequest, { sessionId, signal }: Run): Promise<void> 
   const events = new EventList({ sessionId, signal });
   let hasConnected = false;
 
+  function onResult(result: unknown): void {
+    if (signal.aborted) return;
+    if (hasEvents) events.add(result);
+    else showResult(sessionId, result);
+  }
+  function onConnected(): void {
+    if (signal.aborted) return;
+    if (hasConnected && hasEvents) events.add({ notice: resumedNotice });
+    hasConnected = true;
+    clearDisconnection(sessionId);
+    clearNotice('blocked sockets');
+  }
+  function onDisconnected(): void {
+    disconnectedSessionIds.add(sessionId);
+    showNotice('connection', 'No connection to the gateway. Reconnecting automatically.');
+  }
+  const runStream = (listener: ResultListener): Promise<void> =>
+    streamResults(request, { ...listener, onConnected, onDisconnected });
+
   dispatch('SET_SUBSCRIPTION_ACTIVE', { subscriptionActive: true });
-  return streamResults(request, {
-    signal,
-    onResult(result) {
-      if (signal.aborted) return;
-      if (hasEvents) events.add(result);
-      else showResult(sessionId, result);
-    },
-    onConnected() {
-      if (signal.aborted) return;
-      if (hasConnected && hasEvents) events.add({ notice: resumedNotice });
-      hasConnected = true;
-      clearDisconnection(sessionId);
-      clearNotice('blocked sockets');
-    },
-    onDisconnected() {
-      disconnectedSessionIds.add(sessionId);
-      showNotice('connection', 'No connection to the gateway. Reconnecting automatically.');
-    },
-  }).finally(() => events.render());
+  // A subscription that is opened anew would repeat or miss events.
+  if (hasEvents) return runStream({ signal, onResult }).finally(() => events.render());
+  return reopenWhileRetryable(runStream, { signal, onResult });
 }
 
 const serializeTab = ({ endpoint, query, variables, headers }: TabTexts): string =>

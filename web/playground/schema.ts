@@ -3,9 +3,10 @@
 import { getIntrospectionQuery } from 'graphql';
 import { asObject } from '../../src/base/json.js';
 import { loadSchemaText, showNoticeUntil } from '../editor-schema.js';
+import { toErrorResult } from '../editor-requests.js';
 import { clearNotice, showNotice } from '../editor-status.js';
 import { dispatch, type SchemaLink } from './library.js';
-import { headersAdvice, parseHeaders, toErrorResult, toHeaders } from './request.js';
+import { headersAdvice, parseHeaders, toHeaders } from './request.js';
 import { getGlobalHeaders } from './settings.js';
 import { fetchResultText } from './transport.js';
 

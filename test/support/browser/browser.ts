@@ -11,6 +11,8 @@ export interface Visit {
   readonly problems: readonly string[];
   /** Sub-protocols of the WebSockets that were opened. */
   readonly socketProtocols: readonly string[];
+  /** Opens another tab of the same profile, as from the address bar. Its problems count as those of this visit. */
+  readonly openTab: (url: string) => Promise<Visit>;
 }
 
 export interface VisitOptions {
@@ -100,7 +102,6 @@ async function open(
     hasTouch,
     timezoneId,
   });
-  const page = await context.newPage();
   const problems: string[] = [];
   const complain = (problem: string) => {
     if (forgives?.test(problem) !== true) problems.push(problem);
@@ -108,25 +109,30 @@ async function open(
   const socketProtocols: string[] = [];
   const { host } = new URL(url);
   const isOurs = (address: string) => /^(?:data|blob):/.test(address) || new URL(address).host === host;
-  page.on('request', (request) => {
-    if (!isOurs(request.url())) complain(`request to ${request.url()}`);
-  });
-  page.on('response', (response) => {
-    if (response.status() >= 400) complain(`${response.status()} for ${response.url()}`);
-  });
-  page.on('pageerror', (error) => complain(`page error: ${error.message}`));
-  page.on('console', (message) => {
-    if (message.type() === 'error') complain(`console: ${message.text()}`);
-  });
-  page.on('websocket', (socket) => {
-    if (!isOurs(socket.url())) complain(`WebSocket to ${socket.url()}`);
-  });
-  await page.exposeFunction('noteSocketProtocol', (protocol: string) => socketProtocols.push(protocol));
-  await page.addInitScript(noteSockets);
-  await page.addInitScript(script);
-  if (intercepts) await page.route('**/graphql', (route) => route.continue());
-  await page.goto(url);
-  return { page, problems, socketProtocols };
+
+  async function openTab(tabUrl: string): Promise<Visit> {
+    const page = await context.newPage();
+    page.on('request', (request) => {
+      if (!isOurs(request.url())) complain(`request to ${request.url()}`);
+    });
+    page.on('response', (response) => {
+      if (response.status() >= 400) complain(`${response.status()} for ${response.url()}`);
+    });
+    page.on('pageerror', (error) => complain(`page error: ${error.message}`));
+    page.on('console', (message) => {
+      if (message.type() === 'error') complain(`console: ${message.text()}`);
+    });
+    page.on('websocket', (socket) => {
+      if (!isOurs(socket.url())) complain(`WebSocket to ${socket.url()}`);
+    });
+    await page.exposeFunction('noteSocketProtocol', (protocol: string) => socketProtocols.push(protocol));
+    await page.addInitScript(noteSockets);
+    await page.addInitScript(script);
+    if (intercepts) await page.route('**/graphql', (route) => route.continue());
+    await page.goto(tabUrl);
+    return { page, problems, socketProtocols, openTab };
+  }
+  return openTab(url);
 }
 
 /** Runs in the page, before its scripts. */

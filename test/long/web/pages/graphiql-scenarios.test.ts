@@ -3,8 +3,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findFreePorts } from '../../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useBrowser, type VisitOptions } from '../../../support/browser/browser.js';
-import { watchLeaderDie } from '../../../support/browser/editor-scenario.js';
-import { asGraphiql } from '../../../support/browser/graphiql.js';
+import { seeText, watchLeaderDie } from '../../../support/browser/editor-scenario.js';
+import { asGraphiql, waitForWorkers } from '../../../support/browser/graphiql.js';
 import { useCluster } from '../../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../../support/gateway.js';
 
@@ -54,13 +54,7 @@ test('GraphiQL shows that the gateway is unreachable, and resumes subscriptions 
   await seesResult(/"kind": "CURRENT"/);
   const link = page.locator('#link');
   expect(await link.textContent()).toBe('');
-  // The editor loads its parts one after another, and logs an error if the gateway is already stopped. Last, it replaces its JSON worker.
-  const isLoaded = () => {
-    const urls = page.workers().map((worker) => worker.url());
-    const placeOf = (name: string) => urls.findIndex((url) => url.includes(name));
-    return placeOf('graphql.worker') >= 0 && placeOf('json.worker') > placeOf('graphql.worker');
-  };
-  await waitFor('the editor has loaded all its parts', isLoaded, { timeoutMs: 10_000 });
+  await waitForWorkers(page);
 
   await first.stop();
   await link.filter({ hasText: 'Gateway unreachable' }).waitFor();
@@ -69,7 +63,7 @@ test('GraphiQL shows that the gateway is unreachable, and resumes subscriptions 
   const second = await startGateway(cluster(), environment);
   try {
     await seesResult(new RegExp(`"name": "${successor}"`));
-    expect(await link.textContent()).toBe('');
+    await seeText(page, '#link', /^$/);
     await cluster().restart(leader);
   } finally {
     await second.stop();

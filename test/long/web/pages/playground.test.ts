@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { asObject } from '../../../../src/base/json.js';
 import { findFreePorts } from '../../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
-import { useBrowser, type Visit, type VisitOptions } from '../../../support/browser/browser.js';
+import { useBrowser, type VisitOptions } from '../../../support/browser/browser.js';
 import {
   followLink,
   listAndAdd,
@@ -12,8 +12,8 @@ import {
   seeLiveChange,
   seeText,
   watchLeaderDie,
-  type Editor,
 } from '../../../support/browser/editor-scenario.js';
+import { asPlayground } from '../../../support/browser/playground.js';
 import { useCluster } from '../../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../../support/gateway.js';
 
@@ -27,17 +27,8 @@ beforeAll(async () => {
 });
 afterAll(() => gateway?.stop());
 
-async function openPlayground(options: VisitOptions = {}, url = gateway.url): Promise<Editor & Visit> {
-  const opened = await visit(`${url}/playground`, options);
-  const { page } = opened;
-  await page.locator('.CodeMirror').first().waitFor();
-  return {
-    ...opened,
-    choose: (example) => page.getByText(example, { exact: true }).click(),
-    run: () => page.locator('[title="Execute Query (Ctrl-Enter)"]').click(),
-    seesResult: (text) => seeText(page, '#root', text),
-  };
-}
+const openPlayground = async (options: VisitOptions = {}, url = gateway.url) =>
+  asPlayground(await visit(`${url}/playground`, options));
 
 /** Replaces the text of the query, or of the editor below the query. */
 async function retype(page: Page, text: string, editor: 'main' | 'drawer' = 'main'): Promise<void> {
@@ -94,7 +85,7 @@ test('a Playground subscription receives a failover', async () => {
   const playground = await openPlayground();
   await watchLeaderDie(playground, { cluster: cluster(), name: 'playground' });
   expect(new Set(playground.socketProtocols)).toEqual(new Set(['graphql-transport-ws']));
-  expect(await playground.page.locator('#link').textContent()).toBe('');
+  await seeText(playground.page, '#link', /^$/);
   const newest = playground.page.locator('.CodeMirror-line', { hasText: '"ELECTED"' }).last();
   const isInView = async () => {
     const box = await newest.boundingBox();
@@ -178,7 +169,7 @@ test('a Playground subscription reports a restart of the gateway, and misses no 
   onTestFinished(() => second.stop());
   await seesResult(/has resumed[^]*"Meanwhile"/);
   expect(await page.getByText('"Earlier"').count()).toBe(1);
-  expect(await page.locator('#link').textContent()).toBe('');
+  await seeText(page, '#link', /^$/);
 });
 
 test.each(['chosen', 'dismissed'])(
