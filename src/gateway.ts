@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
 import type { Address } from './base/address.js';
 import type { AccessSource } from './auth/access-policy.js';
@@ -30,6 +31,7 @@ import { repairJsonParse } from './base/json-parse-repair.js';
 import { mergeRepeatedWarnings } from './base/repeated-warnings.js';
 import { errorCodes } from './graphql/errors/error-codes.js';
 import type { LocalNodeControl } from './http/local-nodes.js';
+import type { RefusedSave } from './http/pages/refused-save.js';
 import { createHttpServer } from './http/server.js';
 import type { HttpSettings } from './http/settings.js';
 import type { LogOutput } from './observability/log-output.js';
@@ -72,6 +74,8 @@ export interface Gateway {
    * After a rejection, nothing has changed.
    */
   readonly reload: (cluster: ClusterDefinition, reloadNodes: () => Promise<void>) => Promise<void>;
+  /** Tells the web pages why the saved files of the project are not served. Null after a successful reload. */
+  readonly showRefusedSave: (reason: string | null) => void;
   /** The files that the custom operations and plugins have imported. */
   readonly importedFiles: ImportedFiles;
   /** The warnings from the last load of the custom operations. */
@@ -178,6 +182,7 @@ export async function createGateway(
   });
   tasks.serve({ ...cluster, tasks: extensions.tasks });
 
+  let refusedSave: RefusedSave | null = null;
   const server = createHttpServer({
     spaces: cluster.spaces,
     access: cluster.access,
@@ -187,6 +192,7 @@ export async function createGateway(
     logger,
     localNodes,
     developmentTokens,
+    getRefusedSave: () => refusedSave,
     taskRunner: tasks,
     expensiveOperations,
     getIdempotencyTtlMs: () => configWatcher.cluster.timing.idempotencyTtlMs,
@@ -286,6 +292,9 @@ export async function createGateway(
     importedFiles,
     operationWarnings,
     reload,
+    showRefusedSave(reason) {
+      refusedSave = reason === null ? null : { id: randomUUID(), reason };
+    },
     start,
     stop: () => cleanups.releaseAll(),
   };

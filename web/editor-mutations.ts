@@ -7,8 +7,7 @@
 import { getOperationAST, Kind, OperationTypeNode, stripIgnoredCharacters } from 'graphql';
 import { MutationAttempts } from '../src/client/mutation-attempts.js';
 import { isResult, isRetryable } from '../src/client/results.js';
-import { parseOrNull } from './editor-operation.js';
-import type { EditorRequest } from './editor-requests.js';
+import { type EditorRequest, parseOrNull } from './editor-operation.js';
 import { clearNotice, showDismissibleNotice } from './editor-status.js';
 
 /** Resolves to the JSON of the response. Rejects without such a response, and after an abort. */
@@ -93,10 +92,6 @@ export function ignoreRepeatedPresses(buttonSelector: string): void {
   const isOnButton = ({ target }: Event): boolean =>
     target instanceof Element && target.closest(buttonSelector) !== null;
 
-  function ignore(event: Event): void {
-    event.preventDefault();
-    event.stopImmediatePropagation();
-  }
   function filterClick(event: MouseEvent): void {
     if (event.detail > 1 && isOnButton(event)) ignore(event);
   }
@@ -107,4 +102,9 @@ export function ignoreRepeatedPresses(buttonSelector: string): void {
 
   addEventListener('click', filterClick, { capture: true });
   addEventListener('keydown', filterKey, { capture: true });
+}
+
+function ignore(event: Event): void {
+  event.preventDefault();
+  event.stopImmediatePropagation();
 }

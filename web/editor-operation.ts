@@ -1,5 +1,17 @@
 import { type DocumentNode, Kind, type OperationDefinitionNode, OperationTypeNode, parse } from 'graphql';
 
+export interface EditorRequest {
+  readonly endpoint: string;
+  /** The names are in lower case. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: {
+    readonly query: string;
+    readonly variables: Readonly<Record<string, unknown>>;
+    readonly operationName: string | null;
+    readonly extensions?: unknown;
+  };
+}
+
 /** How an operation responds: with one result, with a series of events, or with results that replace each other. */
 export type Delivery = 'once' | 'events' | 'live';
 

@@ -1,5 +1,6 @@
 /* The status line of the GraphQL editors. It shows the latest notice of each topic. */
 
+import { watchRefusedSave } from './refused-save.js';
 import { watchWriteOutage, writeOutageTexts } from './write-status.js';
 
 const noticesByTopic = new Map<string, HTMLElement>();
@@ -22,8 +23,9 @@ export function showDismissibleNotice(topic: string, text: string): void {
   showNotice(topic, text, ' ', button);
 }
 
-/** Shows a notice whenever writes cannot happen, for as long as the page is open. */
-export function reportWriteOutages(): void {
+/** Shows a notice whenever writes cannot happen, or `start` has refused a saved file, for as long as the page is open. */
+export function reportGatewayProblems(): void {
+  void watchRefusedSave((text) => (text === null ? clearNotice('save') : showNotice('save', text)));
   void watchWriteOutage((outage) => {
     if (outage === null) return clearNotice('writes');
     const { headline, details } = writeOutageTexts[outage];

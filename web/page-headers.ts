@@ -9,19 +9,26 @@ const timeoutMs = 10_000;
 const pollIntervalMs = 500;
 
 let cachedHeaders: Promise<Headers | null> | null = null;
+const listeners = new Set<(headers: Headers) => void>();
 
-const fetchHeaders = (): Promise<Headers | null> =>
+/** Resolves to the current response headers of this page. Null if the gateway is unreachable. */
+export const fetchPageHeaders = (): Promise<Headers | null> =>
   fetch(location.href, { method: 'HEAD', cache: 'no-store', signal: AbortSignal.timeout(timeoutMs) }).then(
     (response) => response.headers,
     () => null,
   );
 
+/** Calls the listener with the result of each poll of `watchSchema`. */
+export function onPageHeaders(listener: (headers: Headers) => void): void {
+  listeners.add(listener);
+}
+
 /** Resolves to true if the gateway responds to a new request. */
-export const isGatewayResponding = async (): Promise<boolean> => (await fetchHeaders()) !== null;
+export const isGatewayResponding = async (): Promise<boolean> => (await fetchPageHeaders()) !== null;
 
 /** Resolves to the response headers of this page, which are requested only once. Null if the gateway was unreachable. */
 export function loadPageHeaders(): Promise<Headers | null> {
-  cachedHeaders ??= fetchHeaders();
+  cachedHeaders ??= fetchPageHeaders();
   return cachedHeaders;
 }
 
@@ -74,9 +81,12 @@ export async function watchSchema(onChange: () => unknown, signal?: AbortSignal)
     if (signal?.aborted === true) return;
     if (document.hidden) continue;
 
-    const headers = await fetchHeaders();
-    const schemaId = headers?.get('x-schema-id');
-    if (schemaId == null || schemaId === knownSchemaId) continue;
+    const headers = await fetchPageHeaders();
+    if (headers === null) continue;
+    for (const listener of listeners) listener(headers);
+
+    const schemaId = headers.get('x-schema-id');
+    if (schemaId === null || schemaId === knownSchemaId) continue;
 
     knownSchemaId = schemaId;
     await onChange();

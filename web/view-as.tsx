@@ -20,19 +20,45 @@ const linkPrefix = '#view-as=';
 /** True from the opening of a link until its dialog closes. The console can replace its header in between. */
 let isRequestedByLink = false;
 
+/** The URL fragment that the user has asked for. The console replaces a fragment that the current viewer cannot see. */
+let wantedView = '';
+
 /** Takes the unrestricted token out of the link that `start` prints, and lets the dialog open. Must be called before the first render. */
 export function acceptViewAsLink(): void {
-  // A link that is pasted into an open console changes only the fragment.
-  addEventListener('popstate', (event) => {
-    if (!location.hash.startsWith(linkPrefix)) return;
-    event.stopImmediatePropagation();
-    location.reload();
-  });
-  if (!location.hash.startsWith(linkPrefix)) return;
+  if (location.hash.startsWith(linkPrefix)) {
+    const [token = '', ...viewParameters] = location.hash.slice(linkPrefix.length).split('&');
+    const view = viewParameters.join('&');
+    setUnrestrictedToken(token);
+    history.replaceState(null, '', view === '' ? location.pathname : `#${view}`);
+    isRequestedByLink = true;
+  }
+  wantedView = location.hash;
 
-  setUnrestrictedToken(location.hash.slice(linkPrefix.length));
-  history.replaceState(null, '', location.pathname);
-  isRequestedByLink = true;
+  let hasActed = false;
+  for (const type of ['keydown', 'pointerdown']) addEventListener(type, () => (hasActed = true), true);
+  addEventListener('popstate', (event) => {
+    if (location.hash.startsWith(linkPrefix)) {
+      // A link that is pasted into an open console changes only the fragment.
+      event.stopImmediatePropagation();
+      history.replaceState(null, '', `${location.hash}&${wantedView.slice(1)}`);
+      location.reload();
+    } else if (event.isTrusted || hasActed) {
+      wantedView = location.hash;
+      // The console's own changes are untrusted events. Directly after a navigation, such a change is a correction.
+      hasActed &&= !event.isTrusted;
+    }
+  });
+}
+
+/** Under `start`, resolves when a new browser tab has got the viewer of the open tabs. Must be called before the first use of a token. */
+export async function joinOtherTabs(): Promise<void> {
+  const { hasViewAs } = await loadPageAccess();
+  // Locks need a secure context, which `localhost` and the loopback addresses are.
+  if (!hasViewAs || !isSecureContext) return;
+
+  const { shareViewer } = await import('./viewer-sharing.js');
+  const needsView = isRequestedByLink && location.hash === '' && getTokenState().token === null;
+  await shareViewer({ needsView, getWantedView: () => wantedView });
 }
 
 /** Returns how the gateway treats requests without a token, and whether it offers "View as". Null until the gateway has responded. */

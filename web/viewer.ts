@@ -13,11 +13,14 @@ export type {
   ViewerChoices,
 } from '../src/auth/viewer.js';
 
+const tokenPath = 'local/token';
 const timeoutMs = 10_000;
 let unrestrictedToken = readStorage('unrestricted-token');
 
 /** Thrown if the gateway demands an unrestricted token. The message is empty if no token has been entered yet. */
 export class LockedError extends Error {}
+
+export const getUnrestrictedToken = (): string | null => unrestrictedToken;
 
 export function setUnrestrictedToken(token: string | null): void {
   unrestrictedToken = token;
@@ -41,15 +44,15 @@ function decodeBase64Url(encoded: string): string {
   return new TextDecoder().decode(bytes);
 }
 
-/** Resolves to the JSON body of the response. Rejects with an Error whose message is shown to the user. */
-async function callTokenEndpoint<Result>(init: RequestInit): Promise<Result> {
+/** Calls a route for the developer. Resolves to the JSON body of the response. Rejects with an Error whose message is shown to the user. */
+export async function callLocalRoute<Result>(path: string, init: RequestInit = {}): Promise<Result> {
   const token = unrestrictedToken;
   // The gateway requires `x-local-control` against CSRF: a page of another origin cannot send this header.
   const headers: Record<string, string> = { 'x-local-control': '1', 'content-type': 'application/json' };
   if (token !== null) headers['authorization'] = `Bearer ${token}`;
 
   const signal = AbortSignal.timeout(timeoutMs);
-  const response = await fetch(toGatewayUrl('local/token'), { ...init, headers, signal }).catch(() => null);
+  const response = await fetch(toGatewayUrl(path), { ...init, headers, signal }).catch(() => null);
   if (response === null) throw new Error('Gateway unreachable');
   if (response.status === 401) {
     setUnrestrictedToken(null);
@@ -62,11 +65,11 @@ async function callTokenEndpoint<Result>(init: RequestInit): Promise<Result> {
 }
 
 /** Resolves to the roles and permissions that a viewer can have. */
-export const fetchChoices = (): Promise<ViewerChoices> => callTokenEndpoint({});
+export const fetchChoices = (): Promise<ViewerChoices> => callLocalRoute(tokenPath);
 
 /** Resolves to a development token for the viewer. */
 export async function fetchToken(viewer: DevelopmentViewer): Promise<string> {
   const body = JSON.stringify(viewer);
-  const { token } = await callTokenEndpoint<{ token: string }>({ method: 'POST', body });
+  const { token } = await callLocalRoute<{ token: string }>(tokenPath, { method: 'POST', body });
   return token;
 }

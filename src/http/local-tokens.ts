@@ -10,13 +10,15 @@ import { readCredentials } from './authentication.js';
 import { isFromGatewayPage } from './local-nodes.js';
 import { createBadRequestError } from './operation-request.js';
 import { createPageContext, type PageContextOptions } from './pages/page-context.js';
+import type { RefusedSaveOptions } from './pages/refused-save.js';
 
 const tokenPath = '/local/token';
+const refusedSavePath = '/local/refused-save';
 
 /**
  * Adds the routes behind "View as", with which a developer uses the web pages as another identity (a viewer). GET lists
  * the roles, permissions and some users of the project; POST signs a token for a viewer. The response header `x-view-as` tells a
- * page that these routes exist.
+ * page that these routes exist. A further route tells the same developer why a saved file was refused.
  *
  * Only the gateway's pages on this machine may call them. The client must also have all permissions already, because
  * remote clients behind a proxy on this machine can look like local programs.
@@ -24,7 +26,7 @@ const tokenPath = '/local/token';
 export function addLocalTokenRoutes(
   app: FastifyInstance,
   tokens: DevelopmentTokens,
-  options: PageContextOptions & { readonly authenticator: Authenticator },
+  options: PageContextOptions & RefusedSaveOptions & { readonly authenticator: Authenticator },
 ): void {
   async function requireUnrestrictedClient(request: FastifyRequest): Promise<void> {
     request.identity = await options.authenticator.identify(readCredentials(request));
@@ -38,7 +40,7 @@ export function addLocalTokenRoutes(
     const { url } = request.routeOptions;
     const isPageWithViewAs = url === '/' || url === '/graphiql';
     if (isPageWithViewAs && isLocal(request)) void reply.header('x-view-as', '1');
-    if (url !== tokenPath) return done();
+    if (url !== tokenPath && url !== refusedSavePath) return done();
 
     void reply.header('cache-control', 'no-store');
     if (isLocal(request) && isFromGatewayPage(request.headers)) return done();
@@ -49,6 +51,10 @@ export function addLocalTokenRoutes(
     const subjects = await readSampleSubjects(createPageContext(request, reply, options));
     return { ...tokens.choices, subjects };
   });
+
+  app.get(refusedSavePath, { preHandler: requireUnrestrictedClient }, () => ({
+    reason: options.getRefusedSave?.()?.reason,
+  }));
 
   app.post(tokenPath, { preHandler: requireUnrestrictedClient }, async ({ body }) => {
     const { data: viewer } = viewerSchema.safeParse(body);

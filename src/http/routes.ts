@@ -19,6 +19,7 @@ import { addLocalTokenRoutes } from './local-tokens.js';
 import { addOperationsRoute, operationsPath } from './expensive-operations-route.js';
 import { addDenialsRoute, denialsPath } from './pages/denials-route.js';
 import { addPages, schemaPath, spaceDescriptionsPath } from './pages/pages.js';
+import type { RefusedSaveOptions } from './pages/refused-save.js';
 import { addProjectRoutes, isPublicWebhook } from './project-routes/project-routes.js';
 import { RequestPacer } from './request-pacer.js';
 import { addSecurityHeaders } from './security-headers.js';
@@ -45,6 +46,7 @@ interface RoutesOptions
   extends
     Required<HttpSettings>,
     GraphQLRouteOptions,
+    RefusedSaveOptions,
     Pick<ExportRouteOptions, 'connections' | 'isStopping' | 'isStopTimeUp'>,
     Pick<PipelineOptions, 'authenticator' | 'shards' | 'clock' | 'logger' | 'rateLimiter'> {
   readonly expensiveOperations: ExpensiveOperations;

@@ -13,13 +13,15 @@ import { ExpensiveOperations } from '../observability/expensive-operations.js';
 import { ConnectionLimiter } from './connection-limiter.js';
 import { PageOrigins } from './cross-origin.js';
 import type { LocalNodeControl } from './local-nodes.js';
+import type { RefusedSaveOptions } from './pages/refused-save.js';
 import { createRoutes, graphqlPath } from './routes.js';
 import { defaultSettings, type HttpSettings } from './settings.js';
 import { SocketServer } from './sockets/socket-server.js';
 import { EventStreams } from './streams/event-streams.js';
 import type { ConsoleTasks } from './tasks-route.js';
 
-export interface HttpServerOptions extends Omit<ContextOptions, 'requestTimeoutMs'>, ApiSource {
+export interface HttpServerOptions
+  extends Omit<ContextOptions, 'requestTimeoutMs'>, ApiSource, RefusedSaveOptions {
   readonly logger: Logger;
   readonly settings: HttpSettings;
   /** Identifies clients. By default, all clients have all permissions. */

@@ -20,7 +20,10 @@ import { omitLine } from '../config/message-locations.js';
 /** A saved file is reloaded within two intervals, because two polls in a row must see the same state. */
 const pollIntervalMs = 150;
 
-export type ReloadableGateway = Pick<Gateway, 'reload' | 'importedFiles' | 'operationWarnings'>;
+export type ReloadableGateway = Pick<
+  Gateway,
+  'reload' | 'showRefusedSave' | 'importedFiles' | 'operationWarnings'
+>;
 
 interface ProjectWatcherOptions {
   readonly configuration: Configuration;
@@ -123,10 +126,13 @@ export class ProjectWatcher {
       await this.#nodeReloader.apply(cluster, text, (reloadNodes) => gateway.reload(cluster, reloadNodes));
 
       this.#failure = null;
+      gateway.showRefusedSave(null);
       this.#printNewWarnings(cluster);
       this.#print('green', `Reloaded ${dirname(path)}`);
     } catch (error) {
-      const message = `${getErrorMessage(error)}\nNot reloaded: the last good version is still served`;
+      const reason = getErrorMessage(error);
+      gateway.showRefusedSave(reason);
+      const message = `${reason}\nNot reloaded: the last good version is still served`;
       const isRepeated = message === this.#failure?.message;
       if (!isRepeated) this.#print('yellow', message);
       this.#failure = { message, clusterState };

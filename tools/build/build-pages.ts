@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Plugin } from 'vite';
 import { hashPageScript, buildPageScript } from '../../src/http/pages/page-script.js';
 import { compressFolder, type Sizes } from './compress.js';
+import { manualSources } from './manual-sources.js';
 import { addPlaygroundFiles } from './playground-files.js';
 import { sourceHashOf } from './source-hash.js';
 
@@ -114,7 +115,8 @@ async function currentHash(page: string, { packageRoot }: PageDirectories): Prom
   const modules = ['src/base', 'src/client'].map((path) => join(packageRoot, path));
   const libraries = ['package-lock.json', 'tools/build/libraries'].map((path) => join(packageRoot, path));
   const sources = [join(web, page), ...shared, ...modules, ...libraries];
-  if (page === 'console') sources.push(join(packageRoot, 'docs'), join(packageRoot, 'tools/build/manual.ts'));
+  const manual = [...manualSources, 'tools/build/manual.ts'].map((path) => join(packageRoot, path));
+  if (page === 'console') sources.push(...manual);
   return `${await sourceHashOf(sources, packageRoot)} ${hashPageScript(page)}`;
 }
 

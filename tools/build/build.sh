@@ -42,7 +42,9 @@ print_page_hashes() {
 
 # pages.js decides which pages are stale. It is not even started if no source and no page has changed since it last succeeded.
 build_pages() {
-  sources="$checksum $(print_checksum web docs)"
+  # The files of the manual are those of manual-sources.ts.
+  default_options=cluster/instances.enabled/employees/replicaset/default_options.lua
+  sources="$checksum $(print_checksum web docs examples README.md CHANGELOG.md "$default_options")"
   if [ "$(cat dist/.pages.checksum 2>/dev/null)" = "$sources $(print_page_hashes)" ]; then return; fi
   node dist/tools/build/pages.js && echo "$sources $(print_page_hashes)" >dist/.pages.checksum
 }

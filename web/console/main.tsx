@@ -1,9 +1,10 @@
 /* The entry point of the console: the web page that shows the rows and the state of the cluster. */
 
 import { render } from 'preact';
+import { loadPageHeaders } from '../page-headers.js';
 import { readStorage } from '../tab-storage.js';
 import { getTokenState, isSessionOutdated } from '../token-store.js';
-import { acceptViewAsLink } from '../view-as.js';
+import { acceptViewAsLink, joinOtherTabs } from '../view-as.js';
 import { App } from './view/app.js';
 import { keepFocus } from './view/keep-focus.js';
 import { pasteValues } from './view/paste-values.js';
@@ -27,6 +28,10 @@ async function startConsole(root: HTMLElement): Promise<void> {
     await flow.completeSignIn();
   }
 
+  // A tab that has a token keeps it, and need not wait for the gateway.
+  const joining = joinOtherTabs();
+  if (getTokenState().token === null) await joining;
+
   addEventListener('pageshow', ({ persisted }) => {
     if (persisted && isSessionOutdated()) location.reload();
   });
@@ -37,6 +42,9 @@ async function startConsole(root: HTMLElement): Promise<void> {
   document.addEventListener('paste', pasteValues);
   forgetUndoStepsWithToken();
   render(<App />, root);
+
+  const isReloadable = (await loadPageHeaders())?.has('x-schema-id') === true;
+  if (isReloadable) (await import('./view/refused-save-alert.js')).showRefusedSaves();
 }
 
 const container = document.getElementById('console');

@@ -12,16 +12,16 @@ import { createRoot } from 'react-dom/client';
 import { repairKeys } from '../editor-keys.js';
 import { ignoreRepeatedPresses } from '../editor-mutations.js';
 import { decideDelivery, listOperations, parseOrNull } from '../editor-operation.js';
-import { toErrorResult } from '../editor-requests.js';
+import { toErrorResult } from '../editor-results.js';
 import { loadSchemaText } from '../editor-schema.js';
-import { reportWriteOutages } from '../editor-status.js';
+import { reportGatewayProblems } from '../editor-status.js';
 import { chooseEditorStorage } from '../editor-storage.js';
 import { fetchReferredIds } from '../example-references.js';
 import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
 import { writeStorage } from '../tab-storage.js';
-import { ViewAs } from '../view-as.js';
+import { joinOtherTabs, ViewAs } from '../view-as.js';
 import { findFocusedEditor, hintSelector } from './monaco.js';
 import { openStorage } from './storage.js';
 import { noteTabs, runInSelectedTab, stopOutdatedRun, type Tabs } from './tab-runs.js';
@@ -110,6 +110,7 @@ function PageLinks() {
 const root = document.querySelector('#root');
 if (root !== null) {
   document.title = `GraphiQL · ${await loadProjectName()}`;
+  await joinOtherTabs();
   const fetcher = createFetcher(openTransport());
   const spaces = await fetchSpaces();
   await chooseEditorStorage(spaces);
@@ -134,6 +135,6 @@ if (root !== null) {
   ignoreRepeatedPresses('.graphiql-execute-button');
   repairKeys({ hintSelector, findFocusedEditor, stopOutdatedRun });
 
-  reportWriteOutages();
+  reportGatewayProblems();
   void watchSchema(reloadSchema);
 }

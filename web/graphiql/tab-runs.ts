@@ -5,7 +5,7 @@
 
 import type { Observable } from '@graphiql/toolkit';
 import type { Delivery } from '../editor-operation.js';
-import { type ResultListener, toErrorResult } from '../editor-requests.js';
+import { type ResultListener, toErrorResult } from '../editor-results.js';
 import { clearNotice, showNotice } from '../editor-status.js';
 import { serializeTab } from './monaco.js';
 

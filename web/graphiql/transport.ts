@@ -5,16 +5,15 @@
 
 import { createClient } from 'graphql-sse';
 import { sendOnce } from '../editor-mutations.js';
-import type { Delivery } from '../editor-operation.js';
+import type { Delivery, EditorRequest } from '../editor-operation.js';
 import {
   createNoResponseError,
   describeSocketFailure,
-  type EditorRequest,
   readResult,
   reopenWhileRetryable,
   type ResultListener,
   toErrorResult,
-} from '../editor-requests.js';
+} from '../editor-results.js';
 import { clearNotice, showNotice } from '../editor-status.js';
 import { toGatewayUrl } from '../gateway-url.js';
 import { SignInError } from '../sign-in-error.js';

@@ -3,7 +3,7 @@
 import { parse } from 'graphql';
 import { type FocusedEditor, repairKeys } from '../editor-keys.js';
 import { ignoreRepeatedPresses } from '../editor-mutations.js';
-import { toErrorResult } from '../editor-requests.js';
+import { toErrorResult } from '../editor-results.js';
 import { fetchServedText } from './large-schema-tab.js';
 import { isLargeSchema } from './large-schema.js';
 import { dispatch, type DocsSubject, type Hints, intercept } from './library.js';

@@ -1,6 +1,6 @@
 /* The entry point of the GraphQL Playground page. It loads the prebuilt script of that editor, and configures it for the gateway. */
 
-import { clearNotice, reportWriteOutages, showNotice } from '../editor-status.js';
+import { clearNotice, reportGatewayProblems, showNotice } from '../editor-status.js';
 import { chooseEditorStorage } from '../editor-storage.js';
 import { fetchReferredIds } from '../example-references.js';
 import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
@@ -64,7 +64,7 @@ function openEditor(): void {
     dispatch('EDIT_VARIABLES', { variables });
   }
 
-  reportWriteOutages();
+  reportGatewayProblems();
   void watchSchema(reloadSchema);
 }
 

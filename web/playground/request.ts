@@ -3,8 +3,7 @@
 import { type OperationDefinitionNode, parse } from 'graphql';
 import { isObject, parseJson } from '../../src/base/json.js';
 import { quoteForShell } from '../../src/base/shell-words.js';
-import { decideDelivery, type Delivery, listOperations } from '../editor-operation.js';
-import type { EditorRequest } from '../editor-requests.js';
+import { decideDelivery, type Delivery, type EditorRequest, listOperations } from '../editor-operation.js';
 
 export interface TabTexts {
   readonly endpoint: string;

@@ -4,7 +4,7 @@
  */
 
 import { sendOnce } from '../editor-mutations.js';
-import { reopenWhileRetryable, type ResultListener, toErrorResult } from '../editor-requests.js';
+import { reopenWhileRetryable, type ResultListener, toErrorResult } from '../editor-results.js';
 import { clearNotice, showNotice } from '../editor-status.js';
 import { dispatch, intercept, renderOnce } from './library.js';
 import { type OperationChoice, parseRequest, type TabRequest, type TabTexts } from './request.js';

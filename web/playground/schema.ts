@@ -3,7 +3,7 @@
 import { getIntrospectionQuery } from 'graphql';
 import { asObject } from '../../src/base/json.js';
 import { loadSchemaText, showNoticeUntil } from '../editor-schema.js';
-import { toErrorResult } from '../editor-requests.js';
+import { toErrorResult } from '../editor-results.js';
 import { clearNotice, showNotice } from '../editor-status.js';
 import { dispatch, type SchemaLink } from './library.js';
 import { headersAdvice, parseHeaders, toHeaders } from './request.js';

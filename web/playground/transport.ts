@@ -1,13 +1,13 @@
 import { createClient } from 'graphql-ws';
 import { createSocketOptions } from '../../src/client/client.js';
+import type { EditorRequest } from '../editor-operation.js';
 import {
   createNoJsonError,
   createNoResponseError,
   describeSocketFailure,
-  type EditorRequest,
   readResult,
   type ResultListener,
-} from '../editor-requests.js';
+} from '../editor-results.js';
 import { toGatewayUrl } from '../gateway-url.js';
 import { isTokenRejection } from '../socket-client.js';
 import { getCredentials, getGlobalHeaders } from './settings.js';

@@ -13,6 +13,7 @@ import { canListOperations } from '../expensive-operations-route.js';
 import { type ConsoleTasks, seesTasks } from '../tasks-route.js';
 import type { PageName } from './page-names.js';
 import { hashPageScript } from './page-script.js';
+import type { RefusedSaveOptions } from './refused-save.js';
 import { SpaceDescriptions } from './space-descriptions.js';
 
 /** A browser UI, built by `npm run pages`. */
@@ -26,7 +27,7 @@ interface Page {
   readonly alternative: string | null;
 }
 
-interface PagesOptions {
+interface PagesOptions extends RefusedSaveOptions {
   /** The pages that are served. */
   readonly pages: readonly PageName[];
   /** How the gateway treats a request without a token. */
@@ -153,6 +154,8 @@ function addPageRoutes(app: FastifyInstance, pages: readonly Page[], options: Pa
       // The HTML is static, so the script of the page reads its configuration from these headers.
       void reply.headers({ 'x-pages': links.join(' '), 'x-project': encodeURIComponent(projectName) });
       if (options.isReloadable) void reply.header('x-schema-id', api.current.id);
+      const refusedSave = options.getRefusedSave?.();
+      if (refusedSave != null) void reply.header('x-refused-save', refusedSave.id);
       void reply.header('x-without-token', getTokenlessAccess());
       if (signInClient !== null)
         void reply.header('x-sign-in', encodeURIComponent(JSON.stringify(signInClient)));

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { createServer, request as send, type IncomingMessage } from 'node:http';
+import type { Duplex } from 'node:stream';
 
 /** A proxy that serves a gateway below `/staff`, and removes this path, as `proxy_pass` of nginx does. */
 export interface PrefixProxy {
@@ -38,7 +39,10 @@ export async function startPrefixProxy(
     forwarded.on('error', () => response.destroy());
     request.pipe(forwarded);
   });
+  // `closeAllConnections` leaves these open.
+  const upgradedSockets: Duplex[] = [];
   server.on('upgrade', (request, socket) => {
+    upgradedSockets.push(socket);
     const forwarded = forward(request);
     if (forwarded === null) {
       socket.destroy();
@@ -62,6 +66,7 @@ export async function startPrefixProxy(
     url: `http://127.0.0.1:${address.port}${prefix}`,
     stop: async () => {
       server.closeAllConnections();
+      for (const socket of upgradedSockets) socket.destroy();
       server.close();
       await once(server, 'close');
     },

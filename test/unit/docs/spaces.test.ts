@@ -25,7 +25,7 @@ test('docs/spaces.md lists exactly the types', () => {
 
 test('the declaration in docs/spaces.md is valid', () => {
   const [, yaml = ''] = /```yaml spaces\n([^]*?)```/.exec(page) ?? [];
-  const { spaces, problems } = parseDeclaration(parse(yaml).roles_cfg['roles.records'].spaces);
+  const { spaces, problems } = parseDeclaration(parse(yaml));
   expect(problems).toEqual([]);
-  expect(spaces.map(({ name }) => name)).toEqual(['departments', 'employees']);
+  expect(spaces.map(({ name }) => name)).toEqual(['members', 'teams']);
 });

@@ -1,13 +1,14 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ConcurrentList, type ListEntry } from '../../../web/concurrent-list.js';
 
-type Entries = readonly ListEntry<null>[];
+const toEntries = (contents: ReadonlyMap<string, string>): readonly ListEntry<null>[] =>
+  Array.from(contents, ([id, content]) => ({ id, content, value: null }));
+
+const isTyped = (content: string) => content.startsWith('typed');
 
 /** Pages that share one stored list. */
 function createStorage(initial: Readonly<Record<string, string>>) {
-  const toEntries = (contents: ReadonlyMap<string, string>): Entries =>
-    Array.from(contents, ([id, content]) => ({ id, content, value: null }));
   let stored = toEntries(new Map(Object.entries(initial)));
   let copyCount = 0;
 
@@ -62,7 +63,6 @@ test('whatever three pages do, the last text that each has typed into an open en
       for (const [index, { page, id, removes }] of steps.entries())
         pages[page]?.write(id, removes ? null : `typed ${index}`);
 
-      const isTyped = (content: string) => content.startsWith('typed');
       const shown = pages.flatMap(({ own }) => [...own.values()]);
       expect(listContents().filter(isTyped)).toEqual(shown.filter(isTyped).toSorted());
     }),

@@ -48,12 +48,18 @@ test.each([
     // Both change the same tab of the editor, in turns. Then each changes a tab of its own.
     for (const round of [1, 2]) {
       await typeQuery(first.page, `Left${round}`);
+      await first.run();
       await typeQuery(second.page, `Right${round}`);
+      await second.run();
     }
     await first.page.locator(tab).nth(1).click();
     await typeQuery(first.page, 'OnlyLeft');
     await second.page.locator(tab).nth(2).click();
     await typeQuery(second.page, 'OnlyRight');
+
+    // These queries are now only in the history.
+    const stored = await first.page.evaluate('Object.values(localStorage).join()');
+    for (const name of ['Left1', 'Right1']) expect(stored).toContain(name);
 
     const third = await asEditor(await first.openTab(url));
     await seeText(third.page, queryEditor, /query OnlyRight/);

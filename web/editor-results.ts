@@ -1,21 +1,9 @@
-/* What both GraphQL editors send, and how they show a failure. */
+/* How both GraphQL editors receive results, and show a failure. */
 
 import { GraphQLError } from 'graphql';
 import { parseJson } from '../src/base/json.js';
 import { isResult, isRetryable } from '../src/client/results.js';
 import { waitBeforeReconnect } from './socket-client.js';
-
-export interface EditorRequest {
-  readonly endpoint: string;
-  /** The names are in lower case. */
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body: {
-    readonly query: string;
-    readonly variables: Readonly<Record<string, unknown>>;
-    readonly operationName: string | null;
-    readonly extensions?: unknown;
-  };
-}
 
 /** Receives the results of an operation until the signal aborts. */
 export interface ResultListener {
