@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { type PageAccess, loadPageAccess } from './page-headers.js';
 import { clearToken, saveToken, getTokenState } from './token-store.js';
-import { fetchToken, setUnrestrictedToken, type Viewer, decodeViewer } from './viewer.js';
+import { fetchToken, type Viewer, decodeViewer } from './viewer.js';
 
 /*
  * "View as" lets a developer try a local gateway under another identity, called the viewer: a user with chosen roles and claims, an
@@ -16,49 +16,12 @@ interface ViewAsProps {
   readonly onChange: () => void;
 }
 
-const linkPrefix = '#view-as=';
 /** True from the opening of a link until its dialog closes. The console can replace its header in between. */
 let isRequestedByLink = false;
 
-/** The URL fragment that the user has asked for. The console replaces a fragment that the current viewer cannot see. */
-let wantedView = '';
-
-/** Takes the unrestricted token out of the link that `start` prints, and lets the dialog open. Must be called before the first render. */
-export function acceptViewAsLink(): void {
-  if (location.hash.startsWith(linkPrefix)) {
-    const [token = '', ...viewParameters] = location.hash.slice(linkPrefix.length).split('&');
-    const view = viewParameters.join('&');
-    setUnrestrictedToken(token);
-    history.replaceState(null, '', view === '' ? location.pathname : `#${view}`);
-    isRequestedByLink = true;
-  }
-  wantedView = location.hash;
-
-  let hasActed = false;
-  for (const type of ['keydown', 'pointerdown']) addEventListener(type, () => (hasActed = true), true);
-  addEventListener('popstate', (event) => {
-    if (location.hash.startsWith(linkPrefix)) {
-      // A link that is pasted into an open console changes only the fragment.
-      event.stopImmediatePropagation();
-      history.replaceState(null, '', `${location.hash}&${wantedView.slice(1)}`);
-      location.reload();
-    } else if (event.isTrusted || hasActed) {
-      wantedView = location.hash;
-      // The console's own changes are untrusted events. Directly after a navigation, such a change is a correction.
-      hasActed &&= !event.isTrusted;
-    }
-  });
-}
-
-/** Under `start`, resolves when a new browser tab has got the viewer of the open tabs. Must be called before the first use of a token. */
-export async function joinOtherTabs(): Promise<void> {
-  const { hasViewAs } = await loadPageAccess();
-  // Locks need a secure context, which `localhost` and the loopback addresses are.
-  if (!hasViewAs || !isSecureContext) return;
-
-  const { shareViewer } = await import('./viewer-sharing.js');
-  const needsView = isRequestedByLink && location.hash === '' && getTokenState().token === null;
-  await shareViewer({ needsView, getWantedView: () => wantedView });
+/** Lets the dialog open when its button is first rendered. */
+export function requestViewAsDialog(): void {
+  isRequestedByLink = true;
 }
 
 /** Returns how the gateway treats requests without a token, and whether it offers "View as". Null until the gateway has responded. */

@@ -32,8 +32,9 @@ type Message =
 
 interface SharingOptions {
   /** True if this tab was opened by the private link, and has no view yet. */
-  readonly needsView: boolean;
-  readonly getWantedView: () => string;
+  readonly needsView?: boolean;
+  /** Returns the URL fragment that the user has asked for in the console. */
+  readonly getWantedView?: () => string;
 }
 
 /** Only a tab that hangs, such as in a debugger, takes this long. */
@@ -41,10 +42,19 @@ const reportTimeoutMs = 5_000;
 
 const hasToken = (): boolean => getTokenState().token !== null || getUnrestrictedToken() !== null;
 
-/** Takes what this tab lacks from the other tabs of the gateway. From then on, this tab answers new tabs. */
-export async function shareViewer({ needsView, getWantedView }: SharingOptions): Promise<void> {
+/**
+ * Takes what this tab lacks from the other tabs of the gateway. From then on, this tab answers new tabs. Must be called before the first
+ * use of a token. Does nothing unless the gateway offers "View as".
+ */
+export async function shareViewer({
+  needsView = false,
+  getWantedView = () => '',
+}: SharingOptions = {}): Promise<void> {
+  const { hasViewAs, withoutToken } = await loadPageAccess();
+  // Locks need a secure context, which `localhost` and the loopback addresses are.
+  if (!hasViewAs || !isSecureContext) return;
+
   const project = (await loadPageHeaders())?.get('x-project');
-  const { withoutToken } = await loadPageAccess();
   const name = `view-as ${toGatewayUrl('').pathname} ${project}`;
   const channel = new BroadcastChannel(name);
 

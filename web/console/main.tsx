@@ -4,7 +4,6 @@ import { render } from 'preact';
 import { loadPageHeaders } from '../page-headers.js';
 import { readStorage } from '../tab-storage.js';
 import { getTokenState, isSessionOutdated } from '../token-store.js';
-import { acceptViewAsLink, joinOtherTabs } from '../view-as.js';
 import { App } from './view/app.js';
 import { keepFocus } from './view/keep-focus.js';
 import { pasteValues } from './view/paste-values.js';
@@ -16,8 +15,14 @@ function usesProvider(): boolean {
   return isCallback || readStorage('sign-in') !== null || getTokenState().session !== null;
 }
 
+async function setUpIfUnderStart(): Promise<void> {
+  const headers = await loadPageHeaders();
+  if (headers?.has('x-schema-id') !== true) return;
+  const { setUpDevelopment } = await import('./development.js');
+  await setUpDevelopment();
+}
+
 async function startConsole(root: HTMLElement): Promise<void> {
-  acceptViewAsLink();
   if (usesProvider()) {
     const flow = await import('./view/sign-in/sign-in-flow.js');
     if (flow.isSignInWindow()) {
@@ -28,9 +33,7 @@ async function startConsole(root: HTMLElement): Promise<void> {
     await flow.completeSignIn();
   }
 
-  // A tab that has a token keeps it, and need not wait for the gateway.
-  const joining = joinOtherTabs();
-  if (getTokenState().token === null) await joining;
+  await setUpIfUnderStart();
 
   addEventListener('pageshow', ({ persisted }) => {
     if (persisted && isSessionOutdated()) location.reload();
@@ -42,9 +45,6 @@ async function startConsole(root: HTMLElement): Promise<void> {
   document.addEventListener('paste', pasteValues);
   forgetUndoStepsWithToken();
   render(<App />, root);
-
-  const isReloadable = (await loadPageHeaders())?.has('x-schema-id') === true;
-  if (isReloadable) (await import('./view/refused-save-alert.js')).showRefusedSaves();
 }
 
 const container = document.getElementById('console');

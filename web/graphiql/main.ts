@@ -21,7 +21,8 @@ import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
 import { writeStorage } from '../tab-storage.js';
-import { joinOtherTabs, ViewAs } from '../view-as.js';
+import { ViewAs } from '../view-as.js';
+import { shareViewer } from '../viewer-sharing.js';
 import { findFocusedEditor, hintSelector } from './monaco.js';
 import { openStorage } from './storage.js';
 import { noteTabs, runInSelectedTab, stopOutdatedRun, type Tabs } from './tab-runs.js';
@@ -110,7 +111,7 @@ function PageLinks() {
 const root = document.querySelector('#root');
 if (root !== null) {
   document.title = `GraphiQL · ${await loadProjectName()}`;
-  await joinOtherTabs();
+  await shareViewer();
   const fetcher = createFetcher(openTransport());
   const spaces = await fetchSpaces();
   await chooseEditorStorage(spaces);
