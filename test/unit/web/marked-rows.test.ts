@@ -49,7 +49,21 @@ test('at most ten rows stay after they are gone', () => {
 
 const rowsOf = (ids: string) => Array.from(ids, (id) => ({ row: { id } }));
 
-test('held rows keep their places, and new ones follow up to twice the page', () => {
-  expect(textOf(holdRows(rowsOf('abc'), rowsOf('dcb')))).toBe('a b c d');
-  expect(textOf(holdRows(rowsOf('abcde'), rowsOf('xyz')))).toBe('a b c d e x');
+const hold = (shown: string, after: ListPage) =>
+  holdRows(rowsOf(shown), { before: pageOf(shown), after, isBackward: false, now: 0 }, 3);
+
+test('held rows keep their places, and all new rows follow', () => {
+  expect(textOf(hold('abc', pageOf('dcb')))).toBe('a b c d:new');
+});
+
+test('only a limited number of held rows stay after they have left the page', () => {
+  const rows = hold('abcde', pageOf('xyz'));
+  expect(rows.map(({ row }) => row.id).join('')).toBe('abcxyz');
+});
+
+test('a held row that has left the page gets its current values, or is gone', () => {
+  const departed = { ids: ['a', 'b'], nodes: [{ id: 'a', price: 2 }] };
+  const rows = hold('abc', { ...pageOf('c'), departed });
+  expect(textOf(rows)).toBe('a:changed b:gone c');
+  expect(rows[0]?.row).toEqual({ id: 'a', price: 2 });
 });

@@ -3,6 +3,7 @@ import {
   buildListQuery,
   toLiveQueryText,
   type ListPage,
+  type ListQueryData,
   type ApiRow,
   buildRowQuery,
   type SearchStrategy,
@@ -20,11 +21,18 @@ import { getLastBookmark } from './mutate.js';
 import { queryGateway } from './query.js';
 
 /** The data of a query for a page of rows, or for one row by its id. `row` is null if the id does not exist. */
-type ListQueryResult = { readonly page: ListPage } | { readonly row: ApiRow | null };
+type ListQueryResult = ListQueryData | { readonly row: ApiRow | null };
 
 /** Converts either kind of result to a page, which records how its rows were searched and sorted. */
-function toListPage(result: ListQueryResult, variant: ListVariant | undefined): ListPage {
-  if ('page' in result) return { ...result.page, ...variant };
+function toListPage(
+  result: ListQueryResult,
+  variant: ListVariant | undefined,
+  departedIds: readonly string[],
+): ListPage {
+  if ('page' in result) {
+    const departed = result.departed && { ...result.departed, ids: departedIds };
+    return { ...result.page, ...variant, departed };
+  }
 
   const nodes = result.row === null ? [] : [result.row];
   return { nodes, totalCount: nodes.length, answeredBy: null };
@@ -35,7 +43,7 @@ function toListPage(result: ListQueryResult, variant: ListVariant | undefined): 
  * gateway refuses the query as too expensive, cheaper variants are tried. Rejects with ApiError, or with the signal's reason.
  */
 export async function readListPage(request: TableRequest, signal: AbortSignal) {
-  const { space, address, derived } = request;
+  const { space, address, derived, departedIds = [] } = request;
 
   async function runQuery<Variables>(
     operation: TypedOperation<ListQueryResult, Variables>,
@@ -46,19 +54,21 @@ export async function readListPage(request: TableRequest, signal: AbortSignal) {
     const variables = { ...baseVariables, read: buildReadVariable(address, getLastBookmark()) };
     const liveQuery: SubscriptionPayload = { query: toLiveQueryText(operation), variables };
     const result = await queryGateway(operation, variables, signal);
-    const toValue = (next: ListQueryResult) => toListPage(next, variant);
+    const toValue = (next: ListQueryResult) => toListPage(next, variant, departedIds);
     return { value: toValue(result), liveQuery, toValue };
   }
 
   // An id in the URL restricts the list to that row.
   if (address.id !== '') return runQuery(buildRowQuery(space, derived), { id: unescapeRowId(address.id) });
 
+  const departedCount = departedIds.length;
+  const departed = departedCount === 0 ? undefined : { id: { in: departedIds } };
   let refusal: unknown;
   for (const { isCounted, ...variant } of listQueryVariants(request)) {
     try {
       return await runQuery(
-        buildListQuery(space, { isCounted, derived }),
-        buildListVariables(request, variant.search, variant),
+        buildListQuery(space, { isCounted, derived, departedCount }),
+        { ...buildListVariables(request, variant.search, variant), departed },
         variant,
       );
     } catch (error) {

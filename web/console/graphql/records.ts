@@ -59,6 +59,8 @@ export interface ListPage {
   readonly search?: SearchStrategy;
   /** True if the cluster has refused to sort a reference by its label. */
   readonly sortsByIds?: boolean;
+  /** The rows that were read by their `ids`, because the table still shows them. `nodes` lacks those that are removed or hidden. */
+  readonly departed?: { readonly ids: readonly string[]; readonly nodes: readonly ApiRow[] } | undefined;
 }
 
 export interface WritePayload {
@@ -98,11 +100,19 @@ function buildFieldSelection({ name, relation }: FieldDescription): string {
   return `${name} ${relation.name} { id ${relation.labelFields.join(' ')} }`;
 }
 
-/** Builds the query for one page of rows. `isCounted` also asks for the total number of matching rows. */
+export interface ListQueryData {
+  readonly page: ListPage;
+  readonly departed?: Pick<ListPage, 'nodes'>;
+}
+
+/**
+ * Builds the query for one page of rows. `isCounted` also asks for the total number of matching rows. With a `departedCount`, the query
+ * also reads that many rows by the filter `$departed`.
+ */
 export function buildListQuery(
   space: SpaceDescription,
-  { isCounted = true, derived = space.derived } = {},
-): TypedOperation<{ readonly page: ListPage }, object> {
+  { isCounted = true, derived = space.derived, departedCount = 0 } = {},
+): TypedOperation<ListQueryData, object> {
   const { supportTypes, types, many } = space;
   const variableTypes = {
     first: 'Int',
@@ -119,11 +129,15 @@ export function buildListQuery(
 
   const pageInfo = 'pageInfo { hasNextPage hasPreviousPage startCursor endCursor }';
   const totalCount = isCounted ? 'totalCount' : '';
-  const selection = `nodes { ${buildRowSelection(space, derived)} } ${pageInfo} ${totalCount} answeredBy`;
-  return {
-    name: types,
-    text: `query ${types}(${definitions.join(', ')}) { page: ${many}(${listArguments.join(', ')}) { ${selection} } }`,
-  };
+  const nodes = `nodes { ${buildRowSelection(space, derived)} }`;
+  const lists = [
+    `page: ${many}(${listArguments.join(', ')}) { ${nodes} ${pageInfo} ${totalCount} answeredBy }`,
+  ];
+  if (departedCount > 0) {
+    definitions.push(`$departed: ${supportTypes.filter}`);
+    lists.push(`departed: ${many}(first: ${departedCount}, filter: $departed, read: $read) { ${nodes} }`);
+  }
+  return { name: types, text: `query ${types}(${definitions.join(', ')}) { ${lists.join(' ')} }` };
 }
 
 /** Inserts `@live` after the variable definitions, which the query must have. The gateway then sends the result again after each change. */

@@ -19,6 +19,8 @@ export interface ConsoleListRequest {
 export interface TableRequest extends ConsoleListRequest {
   /** The derived fields among the visible columns. The nodes compute only these. */
   readonly derived: readonly FieldDescription[];
+  /** The ids of further rows to read: those that have left the page, but keep their places in the table. */
+  readonly departedIds?: readonly string[];
 }
 
 /** Returns a key that identifies the listed rows. It ignores the choices that affect only the display, such as columns and dialogs. */

@@ -25,24 +25,33 @@ interface PageUpdate {
   readonly now: number;
 }
 
+const withMark = (row: ApiRow, mark: Mark, now: number): MarkedRow => ({
+  row,
+  mark,
+  markedUntil: now + markDurationMs,
+});
+
+const markAsGone = (previous: MarkedRow, now: number): MarkedRow =>
+  previous.mark === 'gone' ? previous : withMark(previous.row, 'gone', now);
+
+/** Returns `previous` itself if the row is unchanged, so that its mark keeps its time. */
+function markDifference(row: ApiRow, previous: MarkedRow, now: number): MarkedRow {
+  if (previous.mark === 'gone') return withMark(row, 'new', now);
+  const isUnchanged = JSON.stringify(previous.row) === JSON.stringify(row);
+  return isUnchanged ? previous : withMark(row, 'changed', now);
+}
+
 /**
  * Returns the rows to display after the page was read again: the rows of `update.after`, with their marks. Displayed rows that the page
  * no longer has stay in between, marked as `gone`.
  */
 export function markRows(displayedRows: readonly MarkedRow[], update: PageUpdate): readonly MarkedRow[] {
   const shiftedIds = findShiftedIds(update);
-  const withMark = (row: ApiRow, mark: Mark): MarkedRow => ({
-    row,
-    mark,
-    markedUntil: update.now + markDurationMs,
-  });
 
   const rows = update.after.nodes.map((row) => {
     const previous = displayedRows.find((entry) => entry.row.id === row.id && entry.mark !== 'gone');
-    if (previous === undefined) return shiftedIds.has(row.id) ? { row } : withMark(row, 'new');
-
-    const isUnchanged = JSON.stringify(previous.row) === JSON.stringify(row);
-    return isUnchanged ? previous : withMark(row, 'changed');
+    if (previous === undefined) return shiftedIds.has(row.id) ? { row } : withMark(row, 'new', update.now);
+    return markDifference(row, previous, update.now);
   });
 
   // Inserts each row that is gone below the row that was displayed above it.
@@ -53,8 +62,7 @@ export function markRows(displayedRows: readonly MarkedRow[], update: PageUpdate
     if (currentIndex >= 0) {
       insertAt = currentIndex + 1;
     } else if (!shiftedIds.has(previous.row.id) && rows.length < maxLength) {
-      const goneRow = previous.mark === 'gone' ? previous : withMark(previous.row, 'gone');
-      rows.splice(insertAt, 0, goneRow);
+      rows.splice(insertAt, 0, markAsGone(previous, update.now));
       insertAt += 1;
     }
   }
@@ -93,21 +101,38 @@ function findShiftedIds({ before, after, isBackward }: PageUpdate): ReadonlySet<
 }
 
 /**
- * Keeps the displayed rows (`heldRows`) in their order, with current values, so that no row moves while the user edits. A row that has left
- * the page stays, without a mark. New rows are appended until the result is twice as long as the current page.
+ * Like `markRows`, but keeps the displayed rows in their order, so that no row moves while the user edits. New rows are appended. Of the
+ * rows that have left the page, the first `maxDeparted` stay, and get their values from `update.after.departed`.
  */
 export function holdRows(
-  heldRows: readonly MarkedRow[],
-  currentRows: readonly MarkedRow[],
+  displayedRows: readonly MarkedRow[],
+  update: PageUpdate,
+  maxDeparted: number,
 ): readonly MarkedRow[] {
-  const presentRows = currentRows.filter(({ mark }) => mark !== 'gone');
-  const presentById = new Map(presentRows.map((entry) => [entry.row.id, entry]));
-  const updatedRows = heldRows.map(({ row }) => presentById.get(row.id) ?? { row });
+  const { nodes, departed } = update.after;
+  const pageIds = new Set(nodes.map(({ id }) => id));
+  const readRows = new Map([...(departed?.nodes ?? []), ...nodes].map((row) => [row.id, row]));
+  const shiftedIds = findShiftedIds(update);
 
-  const heldIds = new Set(heldRows.map(({ row }) => row.id));
-  const newRows = [...presentById.values()].filter(({ row }) => !heldIds.has(row.id));
-  const maxNewRows = Math.max(0, 2 * presentById.size - updatedRows.length);
-  return [...updatedRows, ...newRows.slice(0, maxNewRows)];
+  const rows: MarkedRow[] = [];
+  let departedCount = 0;
+  for (const previous of displayedRows) {
+    const { id } = previous.row;
+    const row = readRows.get(id);
+    const isRemoved = row === undefined && (previous.mark === 'gone' || departed?.ids.includes(id) === true);
+    if (!isRemoved && !pageIds.has(id)) {
+      departedCount += 1;
+      if (departedCount > maxDeparted) continue;
+    }
+
+    if (isRemoved) rows.push(markAsGone(previous, update.now));
+    // A row that has only just left the page is not in the result yet.
+    else rows.push(row === undefined ? previous : markDifference(row, previous, update.now));
+  }
+
+  const newRows = nodes.filter(({ id }) => !displayedRows.some(({ row }) => row.id === id));
+  const markNewRow = (row: ApiRow) => (shiftedIds.has(row.id) ? { row } : withMark(row, 'new', update.now));
+  return [...rows, ...newRows.map(markNewRow)];
 }
 
 /** Returns the rows without their expired marks. A row that is gone disappears with its mark. */

@@ -32,6 +32,8 @@ interface Props {
   readonly records: RecordsState;
   /** A counter whose change reloads the groups. */
   readonly revision: number;
+  /** A counter whose change restarts the live updates. */
+  readonly restartCount: number;
   readonly onReload: () => void;
   readonly onActivity: (activity: ViewActivity) => void;
 }
@@ -47,7 +49,7 @@ function buildGroupVariables({ spaces, space, address, records }: Props, page: n
 
 /** Aggregates the rows that match the current filter, like SQL's GROUP BY: the controls, and a table of the groups. */
 export function GroupsPanel(props: Props) {
-  const { space, address, records, revision, onReload } = props;
+  const { space, address, records, revision, restartCount, onReload } = props;
   const [timeZone, setTimeZone] = useState(() => new Intl.DateTimeFormat().resolvedOptions().timeZone);
   // The sample is taken once, so that a filter or a live update does not change the default key.
   const [firstRows, setFirstRows] = useState<readonly ApiRow[] | null>(null);
@@ -62,15 +64,17 @@ export function GroupsPanel(props: Props) {
   // and the list has found a kind of text search that the cluster accepts.
   const isListLoaded = !records.isLoading && records.page !== null;
   const variables = isListLoaded ? buildGroupVariables(props, page) : null;
-  const { loaded, isLoading } = useGroups({
+  const { loaded, isLoading, interruption } = useGroups({
     space,
+    address,
     grouping,
     variables,
     revision,
+    restartCount,
     onUnknownZone: () => setTimeZone('UTC'),
   });
   const isBusy = records.isLoading || (isListLoaded && isLoading);
-  useActivityReport(props.onActivity, { isLoading: isBusy, interruption: null });
+  useActivityReport(props.onActivity, { isLoading: isBusy, interruption });
 
   const hasListFailed = !records.isLoading && records.page === null;
   const result = hasListFailed ? records.error : (loaded?.result ?? null);

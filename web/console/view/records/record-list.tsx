@@ -1,5 +1,6 @@
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import type { LiveState } from '../../state/live-state.js';
+import { isOutOfOrder } from '../../state/loaded-list.js';
 import { Button } from '../button.js';
 import { lazy } from '../lazy.js';
 import { useCellEdits } from '../table/cell-edits.js';
@@ -8,7 +9,6 @@ import { Pager, PageSizeSelect } from '../table/pager.js';
 import { SelectionActions } from '../table/selection-actions.js';
 import { UndoControl } from '../table/undo-control.js';
 import { UnsavedCount, UnsavedElsewhere } from '../table/unsaved-cells.js';
-import { type HeldRows, useHeldRows } from '../table/use-held-rows.js';
 import { ListErrorNotice, ShortListNotice } from './list-notices.js';
 import { ReadSourceSelect } from './read-source-select.js';
 import { RecordTable } from './record-table.js';
@@ -37,27 +37,25 @@ interface Props extends ConsoleListRequest {
  */
 export function RecordList(props: Props) {
   const { spaces, space, address, records, selection, onReload } = props;
-  const { page, isLoading, error } = records;
+  const { page, rows, isLoading, error } = records;
   const request = { spaces, space, address };
   const columns = getVisibleColumns(space, address);
 
   // Keeps live updates from scrolling the page.
   const steadyContainer = useSteadyLayout(records);
-  // The rows to show. Once the user edits a cell, their order is held: live updates no longer move them.
-  const held = useHeldRows(records);
   // Renders the list again when a cell is edited or saved.
-  useCellEdits(records.key);
+  useCellEdits();
 
   const isLoaded = page !== null && !isLoading;
   const isSearching = address.search.trim() !== '';
-  const isEmptyOrSingleRow = held.rows.length === 0 || address.id !== '';
+  const isEmptyOrSingleRow = rows.length === 0 || address.id !== '';
 
   return (
     <>
       {page !== null && isSearching && <FallbackSearchNotice {...request} page={page} />}
       {isLoaded && (isSearching || page.sortsByIds) && <IndirectColumnsNotice {...request} page={page} />}
       {error !== null && <ListErrorNotice {...request} error={error} onReload={onReload} />}
-      {!isLoading && <UnsavedElsewhere space={space} address={address} columns={columns} rows={held.rows} />}
+      {!isLoading && <UnsavedElsewhere space={space} address={address} columns={columns} rows={rows} />}
       <div ref={steadyContainer}>
         {page === null && isLoading && <div class="placeholder rows" aria-hidden="true" />}
         {page !== null && (
@@ -68,29 +66,19 @@ export function RecordList(props: Props) {
             records={records}
             selection={selection}
             columns={columns}
-            held={held}
           />
         )}
         {isLoaded && isEmptyOrSingleRow && <ShortListNotice {...request} page={page} />}
         {isLoaded && isSearching && page.nodes.length === 0 && <SearchScopeNotice {...request} page={page} />}
-        <ListFooter {...props} held={held} />
+        <ListFooter {...props} />
       </div>
     </>
   );
 }
 
 /** The controls below the table: actions for checked rows and unsaved cells, the node to read from, and the pagination. */
-function ListFooter({
-  space,
-  address,
-  records,
-  selection,
-  live,
-  held,
-  setStatus,
-  onReload,
-}: Props & { readonly held: HeldRows }) {
-  const { page, isLoading } = records;
+function ListFooter({ space, address, records, selection, live, setStatus, onReload }: Props) {
+  const { page, rows, isLoading } = records;
   const clusterNodes = live.snapshot?.topologies.flatMap(({ nodes }) => nodes) ?? [];
   // Only a sharded space has fields with a role in sharding, such as the sharding key.
   const isSharded = space.fields.some(({ sharding }) => sharding !== undefined);
@@ -107,13 +95,13 @@ function ListFooter({
           setStatus={setStatus}
           onReload={onReload}
         />
-        {held.isOutdated && (
+        {isOutOfOrder(records) && (
           <Button kind="small" onPress={onReload}>
             Sort rows again
           </Button>
         )}
         {space.can.update && <UndoControl key={`undo ${space.many}`} space={space} live={live} />}
-        <UnsavedCount space={space} rows={isLoading ? [] : held.rows} live={live} />
+        <UnsavedCount space={space} rows={isLoading ? [] : rows} live={live} />
       </div>
       <ReadSourceSelect
         address={address}

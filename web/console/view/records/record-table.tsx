@@ -11,20 +11,19 @@ import {
 } from '../table/pinned-columns.js';
 import { TableHead } from '../table/table-head.js';
 import { TableRow } from '../table/table-row.js';
-import type { HeldRows } from '../table/use-held-rows.js';
 import { useDenials } from '../use-denials.js';
 import type { RecordsState } from './use-records.js';
+import { includesRow } from './use-selection.js';
 
 interface Props extends Pick<Grid, 'space' | 'address' | 'columns' | 'selection'> {
   readonly records: RecordsState;
-  /** The rows to show. Their order is held once the user edits a cell, so that live updates do not move them. */
-  readonly held: HeldRows;
 }
 
 /** Shows one page of rows as a table that is edited like a spreadsheet. Owns the cursor, which is the current cell. */
-export function RecordTable({ space, address, columns, selection, records, held }: Props) {
-  const rows = held.rows.map(({ row }) => row);
-  const withDenials = useDenials(space, records.page?.nodes ?? []);
+export function RecordTable({ space, address, columns, selection, records }: Props) {
+  const rows = records.rows.map(({ row }) => row);
+  const pageRows = records.page?.nodes ?? [];
+  const withDenials = useDenials(space, [...pageRows, ...(records.page?.departed?.nodes ?? [])]);
   const [chosenCursor, setChosenCursor] = useState<GridCursor | null>(null);
   const grid: Grid = {
     space,
@@ -32,11 +31,11 @@ export function RecordTable({ space, address, columns, selection, records, held 
     columns,
     pinnedColumns: choosePinnedColumns({ space, columns }),
     selection,
-    selectableRows: records.page?.nodes ?? [],
+    selectableRows: rows.filter((row) => includesRow(pageRows, row)),
     cursor: resolveCursor(chosenCursor, rows, columns),
     moveCursor: (rowId, fieldName) => setChosenCursor({ rowId, fieldName, mode: null }),
     setCellMode: ({ row, field }, mode) => {
-      held.holdOrder();
+      records.holdOrder();
       setChosenCursor({ rowId: row.id, fieldName: field.name, mode });
     },
   };
@@ -47,7 +46,7 @@ export function RecordTable({ space, address, columns, selection, records, held 
     if (element === null) return undefined;
     setLayoutVariables(element, columns.length);
 
-    const onCopy = (event: ClipboardEvent) => copyCells(event, element, { space, columns, rows });
+    const onCopy = (event: ClipboardEvent) => copyCells(event, element, { columns, rows });
     document.addEventListener('copy', onCopy);
     return () => document.removeEventListener('copy', onCopy);
   });
@@ -87,7 +86,7 @@ export function RecordTable({ space, address, columns, selection, records, held 
         <caption class="visually-hidden">{camelCaseToTitle(space.many)}</caption>
         <TableHead grid={grid} />
         <tbody>
-          {held.rows.map((markedRow) => (
+          {records.rows.map((markedRow) => (
             <TableRow key={markedRow.row.id} {...markedRow} row={withDenials(markedRow.row)} grid={grid} />
           ))}
         </tbody>

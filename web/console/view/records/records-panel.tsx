@@ -11,10 +11,10 @@ import { closeDialog } from '../navigation.js';
 import { recordDialogWrite } from '../table/undo-steps.js';
 import { getVisibleColumns } from '../table/columns.js';
 import { RecordList } from './record-list.js';
-import { noActivity, StatusLine } from './status-line.js';
+import { noActivity, StatusLine, type ViewActivity } from './status-line.js';
 import { AddButton, Toolbar } from './toolbar.js';
 import { useLinkNotice } from './use-link-notice.js';
-import { useRecords } from './use-records.js';
+import { type RecordsState, useRecords } from './use-records.js';
 import { useRestartCount } from './use-restart-count.js';
 import { useSelection } from './use-selection.js';
 
@@ -87,6 +87,7 @@ export function RecordsPanel(props: Props) {
           {...viewProps}
           records={records}
           revision={reloadCount}
+          restartCount={restartCount}
           onReload={reload}
           onActivity={setActivity}
         />
@@ -113,7 +114,7 @@ export function RecordsPanel(props: Props) {
         <StatusLine
           address={address}
           live={live}
-          list={view === 'list' ? records : null}
+          list={chooseFeed(view, records, activity)}
           activity={activity}
           status={status}
         >
@@ -171,7 +172,17 @@ export function RecordsPanel(props: Props) {
   );
 }
 
-function chooseView(address: ConsoleAddress): 'row' | 'groups' | 'list' {
+type View = 'row' | 'groups' | 'list';
+
+/** Returns the state that the status line reports. The groups are live only if the list is too, because the list supplies their heading. */
+function chooseFeed(view: View, records: RecordsState, activity: ViewActivity): RecordsState | null {
+  if (view === 'row') return null;
+  if (view === 'list') return records;
+  const interruption = activity.interruption ?? records.interruption;
+  return { ...records, rows: [], isLoading: activity.isLoading, interruption };
+}
+
+function chooseView(address: ConsoleAddress): View {
   if (address.row !== '') return 'row';
   return address.groups === '' ? 'list' : 'groups';
 }

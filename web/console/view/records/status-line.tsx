@@ -9,7 +9,7 @@ import type { RecordsState } from './use-records.js';
 /** What the groups or the page of a row report about their own requests. */
 export interface ViewActivity {
   readonly isLoading: boolean;
-  /** Why live updates have stopped. Null if they have not, or if the view has none. */
+  /** Why live updates have stopped. Null if they have not. */
   readonly interruption: string | null;
 }
 
@@ -26,7 +26,7 @@ export function useActivityReport(report: (activity: ViewActivity) => void, acti
 interface Props {
   readonly address: ConsoleAddress;
   readonly live: LiveState;
-  /** Null unless the list of rows is shown. */
+  /** The state of the rows or of their groups. Null on the page of a row. */
   readonly list: RecordsState | null;
   readonly activity: ViewActivity;
   /** The message about the user's last action. */
@@ -42,7 +42,7 @@ export function StatusLine({ address, live, list, activity, status, children }: 
     <div class="status-line">
       {children}
       {list !== null && <FeedStatus live={live} records={list} />}
-      {activity.interruption !== null && (
+      {list === null && activity.interruption !== null && (
         <span class="feed interrupted">Not live: {activity.interruption}</span>
       )}
       <p class="muted success" role="status">

@@ -20,9 +20,8 @@ interface Props {
 /** The input inside a table cell. Its text is saved when the focus leaves it, unless the user presses Escape. */
 export function CellEditor(props: Props) {
   const { cell, onClose, onReachEdge } = props;
-  const { space, field } = cell;
+  const { space, row, field } = cell;
   const { text, setText, hadProblem, finish } = useEditorText(props);
-  const newestRow = readCellState(cell).row;
   const container = useRef<HTMLDivElement>(null);
 
   // If a typed character has opened the editor, it must land in the input. A layout effect focuses the input early enough for that.
@@ -81,8 +80,8 @@ export function CellEditor(props: Props) {
         placeholder={isDate ? (field.example ?? undefined) : undefined}
         aria-label={formatCellName(cell)}
         aria-invalid={hadProblem}
-        allowedValues={listAllowedValues(field, [newestRow])}
-        sharedValues={listSharedValues({ space, form: { row: newestRow, edits: {} } }, field)}
+        allowedValues={listAllowedValues(field, [row])}
+        sharedValues={listSharedValues({ space, form: { row, edits: {} } }, field)}
         onInput={setText}
       />
     </div>

@@ -11,9 +11,9 @@ import {
 } from './cell-drafts.js';
 import { CellWriteQueue } from './cell-write-queue.js';
 import type { GridCell } from './grid.js';
+import { announceStoredRow } from './stored-rows.js';
 import { recordCellWrite } from './undo-steps.js';
 import { type CellWriteOutcome, writeCell } from './write-cell.js';
-import { WrittenRowCache } from './written-row-cache.js';
 
 /*
  * Saves what the user types into table cells. An `Edit` is the typed `text`, and the value that the user had `seen`
@@ -24,7 +24,6 @@ import { WrittenRowCache } from './written-row-cache.js';
  */
 
 export interface CellState {
-  /** The row from the list, or a newer version that a write has returned. */
   readonly row: ApiRow;
   /** Null if nothing is unsaved. */
   readonly edit: Edit | null;
@@ -32,17 +31,15 @@ export interface CellState {
   readonly problem: string | null;
 }
 
-// The queue and the cache belong to no component, because writes go on after the user has left the table.
+// The queue belongs to no component, because writes go on after the user has left the table.
 export const writeQueue = new CellWriteQueue(notifyCellListeners);
-export const writtenRows = new WrittenRowCache();
 
 /** Returns what a cell should show now. */
 export function readCellState(cell: GridCell): CellState {
-  const row = writtenRows.getNewerRowOrEvict(cell) ?? cell.row;
   const key = formatCellKey(cell);
   const edit = readCellEdits(cell.space)[key] ?? null;
   const problem = edit === null ? null : describeEditProblem(key, edit);
-  return { row, edit, problem };
+  return { row: cell.row, edit, problem };
 }
 
 /** Returns why an edit is not saved, or null while it is being saved. */
@@ -88,7 +85,7 @@ function chooseBaseRow(cell: GridCell, initialState: CellState): ApiRow {
   if (initialState.edit === null) return initialState.row;
 
   // The user has typed over their own earlier edit. That edit may have been saved in the meantime, so the current row is used.
-  return readCellState(cell).row;
+  return cell.row;
 }
 
 /** Returns `seen` for a new edit. If the cell still has an unsaved edit, the new edit takes over its `seen`. */
@@ -111,9 +108,7 @@ async function sendDraft(cell: GridCell, signal: AbortSignal): Promise<void> {
   const outcome = await writeCell(cell, edit, signal);
   signal.throwIfAborted();
 
-  if (outcome.kind !== 'failed') {
-    writtenRows.remember(cell, { storedRow: outcome.storedRow, expectedValue: edit.seen });
-  }
+  if (outcome.kind !== 'failed') announceStoredRow(cell.space, outcome.storedRow);
   recordCellWrite(cell, edit, outcome);
   applyOutcomeToDraft(cell, edit.text, outcome);
 }
@@ -145,21 +140,8 @@ function applyOutcomeToDraft(cell: GridCell, sentText: string, outcome: CellWrit
   }
 }
 
-/**
- * Renders the component again whenever the state of a cell changes. A component that lists rows passes `listKey`, which
- * changes whenever the list is loaded again. The cache of written rows is then cleared, because the loaded rows are newer.
- */
-export function useCellEdits(listKey?: string): void {
+/** Renders the component again whenever the state of a cell changes. */
+export function useCellEdits(): void {
   const [, setRenderCount] = useState(0);
-
-  useLayoutEffect(() => {
-    const scheduleRender = () => setRenderCount((count) => count + 1);
-    const unsubscribe = subscribeToCellChanges(scheduleRender);
-
-    // The render before this effect may have shown cached rows, so it is repeated after the cache is cleared.
-    if (!writtenRows.isEmpty) scheduleRender();
-    if (listKey !== undefined) writtenRows.clear();
-
-    return unsubscribe;
-  }, [listKey]);
+  useLayoutEffect(() => subscribeToCellChanges(() => setRenderCount((count) => count + 1)), []);
 }

@@ -23,12 +23,11 @@ interface Props {
 const maxTooltipLength = 1_000;
 
 /** A cell of the editable table. It shows the stored value or the user's unsaved edit, and holds the editor while that is open. */
-export function Cell({ grid, row: listedRow, field }: Props) {
+export function Cell({ grid, row, field }: Props) {
   const { space, cursor } = grid;
-  const cell = { space, row: listedRow, field };
+  const cell = { space, row, field };
   const state = readCellState(cell);
-  // Just after a write, `row` is newer than `listedRow`.
-  const { row, edit, problem } = state;
+  const { edit, problem } = state;
 
   const hasCursor = cursor.rowId === row.id && cursor.fieldName === field.name;
   const mode = hasCursor ? cursor.mode : null;
@@ -36,7 +35,7 @@ export function Cell({ grid, row: listedRow, field }: Props) {
   const isEditing = mode === 'amend' || mode === 'replace';
   // After an edit at the edge of the table, the focus cannot move on. The cell is then locked, so that more typing does not overwrite it.
   const isLocked = mode === 'locked';
-  const fixedReason = mode === 'fixed' ? explainReadOnlyCell({ space, row, field }) : null;
+  const fixedReason = mode === 'fixed' ? explainReadOnlyCell(cell) : null;
   const tabIndex = hasCursor ? 0 : -1;
 
   const text = edit?.text ?? formatValue(row, field);

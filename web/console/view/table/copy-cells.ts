@@ -7,11 +7,10 @@ import {
   copiedValuesType,
   consoleCopyType,
 } from '../../state/copied-text.js';
-import { readCellState } from './cell-edits.js';
 import { cellSelector } from './grid-focus.js';
 import type { Grid } from './grid.js';
 
-interface TableContent extends Pick<Grid, 'space' | 'columns'> {
+interface TableContent extends Pick<Grid, 'columns'> {
   readonly rows: readonly ApiRow[];
 }
 
@@ -57,11 +56,10 @@ function findCellsToCopy(table: HTMLElement): readonly HTMLElement[] {
  * Returns the rows and columns that contain any of the cells. A text selection can begin and end in the middle of
  * a row; a full rectangle keeps the copied values aligned.
  */
-function cropToCells({ space, columns, rows }: TableContent, cells: readonly HTMLElement[]): TableContent {
+function cropToCells({ columns, rows }: TableContent, cells: readonly HTMLElement[]): TableContent {
   const fieldNames = new Set(cells.map((cell) => cell.dataset['field']));
   const rowIds = new Set(cells.map((cell) => cell.parentElement?.dataset['id']));
   return {
-    space,
     columns: columns.filter(({ name }) => fieldNames.has(name)),
     rows: rows.filter(({ id }) => rowIds.has(id)),
   };
@@ -69,13 +67,9 @@ function cropToCells({ space, columns, rows }: TableContent, cells: readonly HTM
 
 /** Returns one line of tab-separated values for each row. */
 function formatContent(
-  { space, columns, rows }: TableContent,
+  { columns, rows }: TableContent,
   formatCell: (row: ApiRow, field: FieldDescription) => string,
 ): string {
-  const formatRow = (row: ApiRow) =>
-    columns.map((field) => {
-      const newestRow = readCellState({ space, row, field }).row;
-      return formatCell(newestRow, field);
-    });
+  const formatRow = (row: ApiRow) => columns.map((field) => formatCell(row, field));
   return joinClipboardCells(rows.map(formatRow));
 }

@@ -78,14 +78,13 @@ function findSpecificReason({ space, row, field }: GridCell): string | null {
 
 /** Opens the editor of a cell, or shows why the cell is read-only. Returns false if it does neither. */
 export function beginCellEdit(grid: Grid, cell: GridCell, mode: 'amend' | 'replace'): boolean {
-  const { row } = readCellState(cell);
-  if (canChangeValue(cell.field, row)) {
+  if (canChangeValue(cell.field, cell.row)) {
     grid.setCellMode(cell, mode);
     return true;
   }
 
   // Typing always gets a response. Enter and a double click have other uses in an id, or in a read-only table.
-  const isUnexpected = grid.space.can.update && findSpecificReason({ ...cell, row }) !== null;
+  const isUnexpected = grid.space.can.update && findSpecificReason(cell) !== null;
   const isFixed = mode === 'replace' || isUnexpected;
   if (isFixed) grid.setCellMode(cell, 'fixed');
   return isFixed;
@@ -108,8 +107,7 @@ function runShortcut({ key, ctrlKey, metaKey, altKey }: KeyboardEvent, grid: Gri
     return true;
   }
   if (key === 'Enter' && altKey) {
-    location.hash =
-      buildReferenceLink(grid, readCellState(cell).row, cell.field) ?? buildRowPageLink(grid, cell.row);
+    location.hash = buildReferenceLink(grid, cell.row, cell.field) ?? buildRowPageLink(grid, cell.row);
     return true;
   }
   if (key === 'Enter' || key === 'F2') {

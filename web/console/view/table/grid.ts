@@ -40,7 +40,7 @@ export interface Grid {
   readonly columns: readonly FieldDescription[];
   /** The columns that stay in view while the table scrolls sideways. */
   readonly pinnedColumns: readonly FieldDescription[];
-  /** The rows of the current page. The table may also show rows that have left the page; they cannot be selected. */
+  /** The rows of the current page, in the order of the table. The table may also show rows that have left the page; they cannot be selected. */
   readonly selectableRows: readonly ApiRow[];
   readonly selection: RowSelection;
   /** The only cell that Tab reaches. Checkboxes, links and buttons are tab stops only in the row of this cell. */

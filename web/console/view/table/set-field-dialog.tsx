@@ -1,4 +1,4 @@
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { camelCaseToWords, type FieldDescription, type SpaceDescription } from '../../../spaces.js';
 import { completeReference } from '../../api/find-rows.js';
 import {
@@ -23,6 +23,7 @@ import { Select } from '../select.js';
 import { useMutation } from '../use-mutation.js';
 import { readCellState, saveCell } from './cell-edits.js';
 import { findCurrentCell } from './grid-focus.js';
+import { subscribeToStoredRows } from './stored-rows.js';
 
 interface Props extends RowDialogProps {
   /** The checked rows, with the values that the list has now. */
@@ -153,6 +154,15 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
   const [submitted, setSubmitted] = useState<{ field: FieldDescription; text: string } | null>(null);
   const { isPending, error, submit } = useMutation<WritePayload>(`${space.many} set`);
 
+  // The user's own write of a cell can end after the dialog has opened, and must not count as a conflict.
+  useLayoutEffect(
+    () =>
+      subscribeToStoredRows(space, (storedRow) =>
+        setSnapshotRows((seenRows) => seenRows.map((row) => (row.id === storedRow.id ? storedRow : row))),
+      ),
+    [space],
+  );
+
   // After a conflict the dialog shows the current values, which the next attempt replaces.
   const isConflict = error?.code.endsWith('_CHANGED') === true;
   const findCurrentVersion = (row: ApiRow) => selectedRows.find(({ id }) => id === row.id) ?? row;
@@ -173,9 +183,7 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
     const { common: sharedValues } = compareSharedValues(space, { rows, reference: field });
     const completedText = await completeReference(field, text, sharedValues);
     const updates = rows.map((row) => {
-      // The user may just have edited this cell in the table. The list can lack that write, which must not count as a conflict.
-      const newestRow = readCellState({ space, row, field }).row;
-      const edit = { text: completedText, seen: getCellValue(newestRow, field) };
+      const edit = { text: completedText, seen: getCellValue(row, field) };
       return parseForm(space, { row, edits: { [field.name]: edit } });
     });
 

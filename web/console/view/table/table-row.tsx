@@ -91,7 +91,7 @@ function useMemoizedCells(grid: Grid, row: ApiRow) {
   const cursorInRow = cursor.rowId === row.id ? `${cursor.fieldName} ${cursor.mode}` : null;
   const cellDependencies = columns.flatMap((field) => {
     const state = readCellState({ space, row, field });
-    return [field, state.row, state.edit, state.problem];
+    return [field, state.edit, state.problem];
   });
 
   return useMemo(

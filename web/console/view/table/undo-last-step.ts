@@ -1,12 +1,13 @@
 import type { SpaceDescription } from '../../../spaces.js';
 import { mutate } from '../../api/mutate.js';
-import { buildRowMutation, getCellValue } from '../../graphql/records.js';
+import { buildRowMutation } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import { assignErrorsToInputs } from '../../state/record-form.js';
 import { buildUndoInput, findUndoObstacle, type SavedStep } from '../../state/undo-history.js';
 import { formatValue } from '../../state/values.js';
-import { discardCellEdit, writtenRows } from './cell-edits.js';
+import { discardCellEdit } from './cell-edits.js';
 import { formatCellName, type GridCell } from './grid.js';
+import { announceStoredRow } from './stored-rows.js';
 import { findNextUndoStep, findStepCell, undoHistory } from './undo-steps.js';
 
 export interface UndoOutcome {
@@ -58,7 +59,7 @@ async function restorePreviousValue(
       { operation: buildRowMutation('update', space), input: buildUndoInput(step, field) },
       signal,
     );
-    writtenRows.remember(cell, { storedRow, expectedValue: getCellValue(row, field) });
+    announceStoredRow(space, storedRow);
     const name = formatCellName({ ...cell, row: storedRow });
     const change = `from “${formatValue(row, field)}” back to “${formatValue(storedRow, field)}”`;
     return { isUndone: true, message: `Undone: ${name}, ${change}.` };

@@ -2,7 +2,7 @@ import type { SpaceDescription } from '../../../spaces.js';
 import { getCellValue, type ApiRow } from '../../graphql/records.js';
 import type { Edit } from '../../state/record-form.js';
 import { parseCellKey, readCellEdits, setCellEdit } from './cell-drafts.js';
-import { describeEditProblem, readCellState } from './cell-edits.js';
+import { describeEditProblem } from './cell-edits.js';
 import type { GridCell } from './grid.js';
 import { storesText } from './write-cell.js';
 
@@ -62,8 +62,7 @@ export function listRetryableEdits(
 }
 
 /** True if the stored value has changed from the value that the user saw to the text that the user typed. */
-function isEditStored(cell: GridCell, edit: Edit): boolean {
-  const { row } = readCellState(cell);
-  const hasChanged = getCellValue(row, cell.field) !== edit.seen;
-  return hasChanged && storesText(row, cell.field, edit.text);
+function isEditStored({ row, field }: GridCell, edit: Edit): boolean {
+  const hasChanged = getCellValue(row, field) !== edit.seen;
+  return hasChanged && storesText(row, field, edit.text);
 }
