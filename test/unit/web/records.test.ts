@@ -2,11 +2,13 @@ import { parse, validate } from 'graphql';
 import { expect, test } from 'vitest';
 import { fieldScalars } from '../../../src/records/values/field-types.js';
 import {
+  buildRemoveManyMutation,
+  buildUpdateManyMutation,
+} from '../../../web/console/graphql/bulk-mutations.js';
+import {
   buildListQuery,
   toLiveQueryText,
-  buildRemoveManyMutation,
   buildRowQuery,
-  buildUpdateManyMutation,
   buildRowMutation,
   buildSuggestionsQuery,
 } from '../../../web/console/graphql/records.js';

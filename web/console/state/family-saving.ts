@@ -1,11 +1,6 @@
 import { camelCaseToWords } from '../../spaces.js';
-import {
-  buildRowMutation,
-  buildTransaction,
-  type MutationRequest,
-  type TransactionStep,
-  type WritePayload,
-} from '../graphql/records.js';
+import { buildTransaction, type TransactionStep } from '../graphql/bulk-mutations.js';
+import { buildRowMutation, type MutationRequest, type WritePayload } from '../graphql/records.js';
 import type { ChildChange } from './child-changes.js';
 import type { FamilyForm, MoveBatch, ParsedFamily } from './child-forms.js';
 import { formatRowName } from './values.js';

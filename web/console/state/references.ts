@@ -1,15 +1,11 @@
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
 import { getCellValue, type ApiRow } from '../graphql/records.js';
-import { formatValue, formatRowLabel, formatRowName, formatReferenceText } from './values.js';
+import { formatRowLabel, formatRowName, formatReferenceText } from './values.js';
 
 /*
  * Interprets the text in the input of a reference field, where a user types or picks a suggested row. `space` is always the space that
  * the field refers to. The label of a row is the text that the console shows as its name.
  */
-
-const maxDetailValues = 3;
-/** Matches a word that is too long for a person to read, such as an encoded picture or a hash. */
-const encodedData = /\S{60}/;
 
 /** The rows that were found for a text. */
 export interface ReferenceCandidates {
@@ -55,21 +51,4 @@ export function selectExactMatches(
     return uniqueFields.some((uniqueField) => equalsText(getCellValue(row, uniqueField)));
   });
   return rowWithId === undefined ? matchingRows : [rowWithId, ...matchingRows];
-}
-
-/** Returns a few values that tell suggestions with equal labels apart. Values with a typed word come first, to show why the row was found. */
-export function describeCandidateRow(space: SpaceDescription, row: ApiRow, text: string): string {
-  const values = space.fields
-    .filter(({ name }) => name !== 'id' && !space.labelFields.includes(name))
-    .filter((field) => !['boolean', 'json'].includes(field.input) && getCellValue(row, field) !== null)
-    .filter((field) => !encodedData.test(String(getCellValue(row, field))))
-    .map((field) => formatValue(row, field));
-
-  const typedWords = text.toLowerCase().match(/\S+/g) ?? [];
-  const matchingValues = values.filter((value) =>
-    typedWords.some((word) => value.toLowerCase().includes(word)),
-  );
-
-  const distinctValues = new Set([...matchingValues, ...values]);
-  return [...distinctValues].slice(0, maxDetailValues).join(', ');
 }

@@ -9,13 +9,14 @@ import { Pager, PageSizeSelect } from '../table/pager.js';
 import { SelectionActions } from '../table/selection-actions.js';
 import { UndoControl } from '../table/undo-control.js';
 import { UnsavedCount, UnsavedElsewhere } from '../table/unsaved-cells.js';
-import { ListErrorNotice, ShortListNotice } from './list-notices.js';
+import { ListErrorNotice } from './list-error-notice.js';
 import { ReadSourceSelect } from './read-source-select.js';
 import { RecordTable } from './record-table.js';
 import type { RecordsState } from './use-records.js';
 import type { RowSelection } from './use-selection.js';
 import { useSteadyLayout } from './use-steady-layout.js';
 
+const ShortListNotice = lazy(async () => (await import('./short-list-notice.js')).ShortListNotice);
 const loadSearchNotices = () => import('./search-notices.js');
 const FallbackSearchNotice = lazy(async () => (await loadSearchNotices()).FallbackSearchNotice);
 const IndirectColumnsNotice = lazy(async () => (await loadSearchNotices()).IndirectColumnsNotice);

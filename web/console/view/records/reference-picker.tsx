@@ -1,17 +1,14 @@
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
+import type { SpaceDescription } from '../../../spaces.js';
 import type { ReferenceLookup } from '../../api/find-rows.js';
-import { type ApiRow, maxSuggestions } from '../../graphql/records.js';
-import {
-  describeCandidateRow,
-  isChoiceText,
-  selectExactMatches,
-  formatChoiceText,
-} from '../../state/references.js';
-import { formatFieldTitle, formatIdAndLabel, formatRowName } from '../../state/values.js';
-import { SuggestionPopup } from './suggestion-popup.js';
+import type { ApiRow } from '../../graphql/records.js';
+import { isChoiceText, selectExactMatches, formatChoiceText } from '../../state/references.js';
+import { formatRowName } from '../../state/values.js';
+import { lazy } from '../lazy.js';
 import { type RowLookupResult, useRowLookup } from './use-row-lookup.js';
 import type { ChoiceLimits, ValueInputProps } from './value-input-props.js';
+
+const SuggestionList = lazy(async () => (await import('./suggestion-list.js')).SuggestionList);
 
 interface Props extends ValueInputProps, Pick<ChoiceLimits, 'sharedValues'> {
   /** The space that `field` refers to. */
@@ -69,9 +66,16 @@ export function ReferencePicker({
         {describeMatchedRow(lookup, result)}
       </span>
       {isOpen && result !== 'pending' && (
-        <SuggestionPopup anchor={input.current}>
-          <SuggestionList id={listId} lookup={lookup} picker={picker} />
-        </SuggestionPopup>
+        <SuggestionList
+          id={listId}
+          anchor={input.current}
+          lookup={lookup}
+          suggestions={picker.suggestions}
+          activeIndex={activeIndex}
+          foundCount={listSuggestions(result).length}
+          hasFailed={result === 'failed'}
+          onChoose={picker.choose}
+        />
       )}
     </>
   );
@@ -171,57 +175,6 @@ function handlePickerKey(event: KeyboardEvent, picker: PickerState): void {
 function findOnlyCompletion({ isOpen, isUnverifiedText, suggestions }: PickerState): ApiRow | undefined {
   if (!isOpen || !isUnverifiedText) return undefined;
   return suggestions.length === 1 ? suggestions[0] : undefined;
-}
-
-function SuggestionList({
-  id,
-  lookup,
-  picker,
-}: {
-  id: string;
-  lookup: ReferenceLookup;
-  picker: PickerState;
-}) {
-  const { space, text } = lookup;
-  const { suggestions, activeIndex } = picker;
-  const hasFailed = picker.result === 'failed';
-  const foundCount = listSuggestions(picker.result).length;
-
-  return (
-    <>
-      <div id={id} role="listbox" aria-label="Suggestions">
-        {suggestions.map((row, index) => (
-          <div
-            key={row.id}
-            id={`${id}-${index}`}
-            ref={(element) => {
-              if (index === activeIndex) element?.scrollIntoView({ block: 'nearest' });
-            }}
-            role="option"
-            aria-selected={index === activeIndex}
-            onClick={() => picker.choose(row)}
-          >
-            <span>{formatIdAndLabel(space, row)}</span>{' '}
-            <small>{describeCandidateRow(space, row, text)}</small>
-          </div>
-        ))}
-      </div>
-      {hasFailed && <p>The search has failed.</p>}
-      {!hasFailed && foundCount === 0 && <p>{describeEmptyResult(lookup)}</p>}
-      {foundCount > 0 && suggestions.length === 0 && (
-        <p>The rows found are already here, or cannot be chosen.</p>
-      )}
-      {foundCount >= maxSuggestions && <p>Type more to find others.</p>}
-    </>
-  );
-}
-
-function describeEmptyResult({ space, sharedValues = [] }: ReferenceLookup): string {
-  const noun = camelCaseToWords(space.one);
-  if (sharedValues.length === 0) return `No ${noun} was found.`;
-
-  const sharedTitles = sharedValues.map(({ field }) => formatFieldTitle(field).toLowerCase());
-  return `No ${noun} with the same ${sharedTitles.join(' and ')} was found.`;
 }
 
 /** Returns the rows that were found. A row whose id is the text comes first. */

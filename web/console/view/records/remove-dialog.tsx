@@ -1,12 +1,7 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
-import {
-  buildRemoveManyMutation,
-  type ApiRow,
-  buildRowMutation,
-  type WritePayload,
-  getCellValue,
-} from '../../graphql/records.js';
+import { buildRemoveManyMutation } from '../../graphql/bulk-mutations.js';
+import { type ApiRow, buildRowMutation, type WritePayload, getCellValue } from '../../graphql/records.js';
 import type { ApiError } from '../../graphql/response.js';
 import { describeError } from '../../state/messages.js';
 import { formatValue, formatRowName } from '../../state/values.js';

@@ -6,7 +6,7 @@ import { listSearchStrategies } from '../../state/search.js';
 import { formatFieldTitle } from '../../state/values.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
-import type { PageNoticeProps } from './list-notices.js';
+import type { PageNoticeProps } from './short-list-notice.js';
 
 /* Messages that say where a search has looked, and where it could not. */
 

@@ -1,13 +1,8 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { camelCaseToWords, type FieldDescription, type SpaceDescription } from '../../../spaces.js';
 import { completeReference } from '../../api/find-rows.js';
-import {
-  getCellValue,
-  type ApiRow,
-  buildUpdateManyMutation,
-  type MutationRequest,
-  type WritePayload,
-} from '../../graphql/records.js';
+import { buildUpdateManyMutation } from '../../graphql/bulk-mutations.js';
+import { getCellValue, type ApiRow, type MutationRequest, type WritePayload } from '../../graphql/records.js';
 import type { ApiError } from '../../graphql/response.js';
 import { listAllowedValues } from '../../state/allowed-values.js';
 import { describeError } from '../../state/messages.js';
