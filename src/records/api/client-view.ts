@@ -25,6 +25,8 @@ export interface ClientView extends DescribedApi {
   readonly permissions: Permissions;
   /** True if the schema has a coordinate such as `Employee.salary`, and the client has the permissions to use it. */
   readonly allows: (coordinate: string) => boolean;
+  /** Returns the first permission that a coordinate needs and the client lacks. Undefined if there is none, or no such coordinate. */
+  readonly findMissingPermission: (coordinate: string) => string | undefined;
   /** True if the client may sort and aggregate by a field: it sees all values, or the nodes can mask those that a rule hides. */
   readonly canCompare: (space: Space, field: SpaceField) => boolean;
 }
@@ -36,12 +38,14 @@ export function createClientView(api: DescribedApi, permissions: Permissions): C
     const required = member.extensions.requires ?? [];
     return required.every((permission) => permissions.has(permission));
   };
+  const findMissingPermission = (coordinate: string): string | undefined =>
+    findMember(api.schema, coordinate)?.extensions.requires?.find((name) => !permissions.has(name));
   const canCompare = (space: Space, field: SpaceField): boolean => {
     const canMask = !api.isReadOnly && findMaskedField(space, field) !== undefined;
     const required = canMask ? listPermissionsToSelect(field) : listPermissionsToReveal([field]);
     return required.every((permission) => permissions.has(permission));
   };
-  return { ...api, permissions, allows, canCompare };
+  return { ...api, permissions, allows, findMissingPermission, canCompare };
 }
 
 /** Looks up a generated query or mutation by its usual name. If that name was taken, the field has trailing underscores. */

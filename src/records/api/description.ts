@@ -33,8 +33,14 @@ import { describeConstraints, type ConstraintDescription } from './constraint-de
 import { describeDependents, type DependentsDescription } from './dependents-description.js';
 import { describeFormerNames, type FormerNamesDescription } from './former-name-description.js';
 import { describeGroups, type GroupsDescription } from './group-description.js';
-import { canHideRelatedRows, describeHiding, type HidingDescription } from './hiding-description.js';
+import {
+  canHideRelatedRows,
+  canHideRows,
+  describeHiding,
+  type HidingDescription,
+} from './hiding-description.js';
 import { collectActionRules } from './row-denials.js';
+import { describeUpdateRequirement, isTestedByRowRule } from './write-requirements.js';
 
 /*
  * Builds the response of /spaces.json: the spaces that one client may read, their GraphQL names, and what the client may do with them.
@@ -72,6 +78,8 @@ export interface SpaceDescription extends Omit<SpaceNames, 'code'>, RowLabelDesc
   readonly isReadOnly: boolean;
   /** Present if rules deny the client something in only some rows. /denials.json then tells in which. */
   readonly hasDenials?: true;
+  /** Present if a rule can hide rows from the client, whether or not such rows exist. */
+  readonly omitsHidden?: true;
   /** The stored fields. Every row also has an `id`, which is listed only if it is a declared field. */
   readonly fields: readonly FieldDescription[];
   /** The derived fields that the client may read. */
@@ -108,6 +116,10 @@ export interface FieldDescription extends Pick<SpaceField, CopiedProperty>, Hidi
   readonly isRequired: boolean;
   /** Whether the client may give the field in a new row, in an update, and in `expected` (optimistic locking). */
   readonly can: Readonly<Record<'add' | 'update' | 'expect', boolean>>;
+  /** A sentence that names the missing permission, or the rules that can refuse an update of the field. */
+  readonly updateRequirement?: string | undefined;
+  /** Present if a rule of the whole row tests this field, so that its value can be the reason of a refused write. */
+  readonly isTestedByRule?: true;
   /** The values of an enum, by their names in GraphQL. */
   readonly values: readonly string[] | null;
   /** The values of an enum as they are declared and stored: `in-progress` for `in_progress`. */
@@ -213,6 +225,7 @@ function describeSpace(space: Space, view: ClientView): SpaceDescription {
     can,
     isReadOnly: !Object.values(can).includes(true),
     ...(collectActionRules(space, view).size > 0 && { hasDenials: true }),
+    ...(canHideRows(space, view) && { omitsHidden: true }),
     fields,
     derived: describeDerivedFields(space, view),
     treeField: findTreeField(space, view),
@@ -248,12 +261,19 @@ function describeFields(
   return space.fields.map((field) => {
     const name = field.graphqlName;
     const isImmutable = findOwnConstraint(space, field, 'immutable') !== undefined;
+    const isChangeable = listChangeableFields(space).includes(field) && !isImmutable && !view.isReadOnly;
     const can = {
       add: add.accepts(name),
-      update: listChangeableFields(space).includes(field) && !isImmutable && update.accepts(name),
+      update: isChangeable && update.accepts(name),
       expect: view.allows(`${space.names.supportTypes.expectedInput}.${name}`),
     };
-    return { ...describeField(space, field, view), isRequired: add.requiredFields.includes(name), can };
+    return {
+      ...describeField(space, field, view),
+      isRequired: add.requiredFields.includes(name),
+      can,
+      updateRequirement: isChangeable ? describeUpdateRequirement(space, field, { update, view }) : undefined,
+      ...((can.add || can.update) && isTestedByRowRule(space, field, view) && { isTestedByRule: true }),
+    };
   });
 }
 

@@ -53,6 +53,10 @@ function omitsHidden(space: Space, { derivation }: SpaceField, view: ClientView)
   );
 }
 
+/** True if a rule can hide rows of the space from the client. This does not depend on the stored rows. */
+export const canHideRows = (space: Space, view: ClientView): boolean =>
+  canHide(findRulePath(space, 'read'), view) && !matchesEveryRow(space, getReadRule(space), view);
+
 /** True if a row of `space` that the client sees can have related rows that the client does not see. */
 export function canHideRelatedRows(
   space: Space,
@@ -60,8 +64,7 @@ export function canHideRelatedRows(
   view: ClientView,
 ): boolean {
   const related = findSpace(relation.space, view.spaces);
-  if (!canHide(findRulePath(related, 'read'), view)) return false;
-  if (matchesEveryRow(related, getReadRule(related), view)) return false;
+  if (!canHideRows(related, view)) return false;
 
   // A child that inherits the rule of its parent is visible together with that parent.
   const [parent, child] = relation.isList ? [space, related] : [related, space];

@@ -13,3 +13,12 @@ export function nameFieldInPath(path: string, { name, fields }: Space): string {
   }
   return path;
 }
+
+/** Names rules in a message: `spaces.profiles.write (employee: own) and spaces.profiles.add`. */
+export function formatRuleNames(paths: readonly string[], space: Space): string {
+  const names = paths.map((path) => {
+    const label = space.ruleLabels.get(path);
+    return label === undefined ? nameFieldInPath(path, space) : `${nameFieldInPath(path, space)} (${label})`;
+  });
+  return names.join(' and ');
+}

@@ -70,6 +70,13 @@ export function listRuleTerms(rule: Rule): readonly Exclude<Rule, boolean | Comb
   return isCombination(rule) ? listSubrules(rule).flatMap(listRuleTerms) : [rule];
 }
 
+/** Lists the fields of the row itself that a rule depends on. */
+export const listTestedFieldNames = (rule: Rule): readonly string[] =>
+  listRuleTerms(rule).flatMap((term) => {
+    if (term.kind === 'relation') return term.isList ? [] : term.by;
+    return term.kind === 'permission' ? [] : term.field;
+  });
+
 const splitAnd = (rule: Rule): readonly Rule[] =>
   typeof rule !== 'boolean' && rule.kind === 'and' ? rule.rules.flatMap(splitAnd) : [rule];
 

@@ -1,6 +1,6 @@
-import { nameFieldInPath } from '../model/field-paths.js';
+import { formatRuleNames } from '../model/field-paths.js';
 import { findExpiryRulePath } from '../model/implied-rules.js';
-import { decideRule, listRuleTerms, type Permissions, type Rule } from '../model/rule.js';
+import { decideRule, listTestedFieldNames, type Permissions } from '../model/rule.js';
 import { findRulePath, type Space, type SpaceField } from '../model/space.js';
 import { listGuardedFields, type GuardedField } from '../query/guarded-fields.js';
 import {
@@ -53,7 +53,7 @@ export function explainRuleRefusal(step: WriteStep, { isNewRow, permissions }: R
   // The permissions of a retry can differ from those of the refused attempt.
   if (rowPaths.length === 0) return { explanation: '', guardedFields };
   return {
-    explanation: `: it must match ${nameRules(rowPaths, space)}${hintAtBefore(step, rowPaths)}`,
+    explanation: `: it must match ${formatRuleNames(rowPaths, space)}${hintAtBefore(step, rowPaths)}`,
     guardedFields,
   };
 }
@@ -90,7 +90,7 @@ function describeFieldRules(
     sentences.push(
       `An upsert needs ${neededNames} even for a stored row, so send an update instead, without ${neededNames}`,
     );
-  if (rowPaths.length > 0) sentences.push(`The row must also match ${nameRules(rowPaths, space)}`);
+  if (rowPaths.length > 0) sentences.push(`The row must also match ${formatRuleNames(rowPaths, space)}`);
   return sentences.join('. ');
 }
 
@@ -101,23 +101,17 @@ function listRequirements(
   const name = field.graphqlName;
   const requirements: string[] = [];
   if (rulePaths.length > 0)
-    requirements.push(`to give ${name}, it must match ${nameRules(rulePaths, space)}`);
+    requirements.push(`to give ${name}, it must match ${formatRuleNames(rulePaths, space)}`);
   if (implied === 'claim') {
     const where = kind === 'update' ? ", and only in a row that is not another user's" : '';
     requirements.push(`${name} takes only the claim ${field.preset} of the token${where}`);
   }
   const expiryRulePath = implied === 'removal' ? findExpiryRulePath(space) : null;
   if (expiryRulePath !== null)
-    requirements.push(`to expire sooner by ${name}, it must match ${nameRules([expiryRulePath], space)}`);
+    requirements.push(
+      `to expire sooner by ${name}, it must match ${formatRuleNames([expiryRulePath], space)}`,
+    );
   return requirements;
-}
-
-function nameRules(paths: readonly string[], space: Space): string {
-  const names = paths.map((path) => {
-    const label = space.ruleLabels.get(path);
-    return label === undefined ? nameFieldInPath(path, space) : `${nameFieldInPath(path, space)} (${label})`;
-  });
-  return names.join(' and ');
 }
 
 /** `before` helps only if the step changes a field that the rule `update` tests. */
@@ -132,10 +126,3 @@ function hintAtBefore(step: WriteStep, rowPaths: readonly string[]): string {
   if (!changedFields.some(({ name }) => testedNames.includes(name))) return '';
   return ', before and after the change; update: { before: … } would test only the stored row';
 }
-
-/** Lists the fields of the row itself that a rule depends on. */
-const listTestedFieldNames = (rule: Rule): readonly string[] =>
-  listRuleTerms(rule).flatMap((term) => {
-    if (term.kind === 'relation') return term.isList ? [] : term.by;
-    return term.kind === 'permission' ? [] : term.field;
-  });

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { useBrowser } from '../../support/browser/browser.js';
+import { savePicture, useBrowser } from '../../support/browser/browser.js';
 import { chooseSpace } from '../../support/browser/console-page.js';
 import { ExampleProject, readCodeBlocks } from '../../support/processes/example-project.js';
 
@@ -28,8 +28,6 @@ test('one click in the console leads to a user, who is told what is hidden', asy
   await chooseSpace(page, 'Employees');
   await page.locator('[data-id="1"] [data-field=grossPay]', { hasText: 'hidden' }).waitFor();
   await page.getByText('Allowance total (visible only)').waitFor();
-  await page.locator('[data-id="1"] [data-field=position]').press('x');
-  await page.getByText('You may not change this value.').waitFor();
   await page.getByRole('link', { name: 'Groups' }).click();
   await page.getByText('Sums and averages of Salary leave out').waitFor();
 
@@ -39,6 +37,39 @@ test('one click in the console leads to a user, who is told what is hidden', asy
   await page.getByRole('link', { name: 'Ann Berg' }).first().click();
   await page.getByRole('heading', { name: 'Ann Berg' }).waitFor();
   await addProfile.waitFor({ state: 'detached' });
+});
+
+test.each(['light', 'dark'] as const)('a refusal has its reason at the field (%s)', async (colorScheme) => {
+  const { page } = await open(await project.waitForViewAsLink(), { colorScheme });
+  await page.getByRole('button', { name: 'bob' }).click();
+  await chooseSpace(page, 'Employees');
+  const salary = page.locator('[data-id="2"] [data-field=salary]');
+  await salary.press('7');
+  await salary.getByText('A change needs the permission employees:write.').waitFor();
+  await savePicture(page, `refused-cell-${colorScheme}`);
+
+  await page.goto(`${project.url}/#space=profiles&edit=new`);
+  await page.locator('dialog [name=employeeId]').fill('Ann Berg');
+  await page.keyboard.press('Enter');
+  const field = page.locator('.form-field', { has: page.locator('[name=employeeId]') });
+  await field.getByText('the row must match spaces.profiles.read (employee: by_hr_or_self)').waitFor();
+  await savePicture(page, `refused-form-${colorScheme}`);
+});
+
+test('an empty list has one text, whether or not it has hidden rows', async () => {
+  const { page } = await open(await project.waitForViewAsLink());
+  await page.getByRole('button', { name: 'eve' }).click();
+  // No profile is stored. An allowance is stored, but hidden from this user.
+  for (const title of ['Profiles', 'Allowances']) {
+    await chooseSpace(page, title);
+    await page.getByText(`There are no ${title.toLowerCase()} that you can see.`).waitFor();
+  }
+  await savePicture(page, 'hidden-rows');
+  for (const id of [1, 2]) {
+    await page.goto(`${project.url}/#space=allowances&row=${id}`);
+    await page.getByRole('heading', { name: `Allowance ${id}` }).waitFor();
+    await page.getByText('This allowance does not exist, or is hidden from you.').waitFor();
+  }
 });
 
 test('HR is not told of hidden rows, and is not offered rows that cannot be put in', async () => {

@@ -10,7 +10,7 @@ import type { FilterVariable } from '../state/conditions.js';
 import {
   type ReferenceCandidates,
   isChoiceText,
-  selectExactMatches,
+  selectIntendedRows,
   formatChoiceText,
 } from '../state/references.js';
 import { buildRowIdFilter, buildSearchTextFilter, listSearchStrategies } from '../state/search.js';
@@ -18,6 +18,7 @@ import { buildSharedFilters, type SharedValue } from '../state/shared-values.js'
 import { parseInputText } from '../state/values.js';
 import { findKnownSpace } from './known-spaces.js';
 import { queryGateway } from './query.js';
+import { findSearchOptions } from './space-size.js';
 
 export interface ReferenceLookup {
   /** The reference field that is being edited. */
@@ -108,9 +109,8 @@ export async function findReferenceCandidates(
   const id = parseInputText(text, field);
   const idFilter = id === null ? null : buildRowIdFilter(space, String(id));
   const labelFilter = space.label === null ? null : { [space.label]: { eq: trimmedText } };
-  const searchFilters = listSearchStrategies(space).map((strategy) =>
-    buildSearchTextFilter(space, strategy, trimmedText),
-  );
+  const strategies = listSearchStrategies(space, await findSearchOptions(space, trimmedText, signal));
+  const searchFilters = strategies.map((strategy) => buildSearchTextFilter(space, strategy, trimmedText));
 
   // After the user has picked a suggestion, the text names one row, and only its id is looked up.
   const isPicked = isChoiceText(field, text);
@@ -130,6 +130,7 @@ export async function findReferenceCandidates(
 
 /**
  * If the text is the id, the whole label or a unique value of exactly one row, resolves to the input text that refers to that row.
+ * So it does if the search finds only one row, which Enter would have chosen from the list had the user waited for that list.
  * If no row matches, resolves to the unchanged text. Rejects with ApiError if several rows match, or the lookup fails.
  */
 export async function completeReference(
@@ -143,7 +144,7 @@ export async function completeReference(
 
   const lookup = { field, space, text, sharedValues };
   const candidates = await findReferenceCandidates(lookup);
-  const matches = selectExactMatches(lookup, candidates);
+  const matches = selectIntendedRows(lookup, candidates);
   if (matches[0] === undefined) return text;
   if (matches.length === 1) return formatChoiceText(field, space, matches[0]);
 

@@ -19,6 +19,7 @@ import {
 } from '../state/list-variants.js';
 import { getLastBookmark } from './mutate.js';
 import { queryGateway } from './query.js';
+import { findSearchOptions } from './space-size.js';
 
 /** The data of a query for a page of rows, or for one row by its id. `row` is null if the id does not exist. */
 type ListQueryResult = ListQueryData | { readonly row: ApiRow | null };
@@ -63,8 +64,9 @@ export async function readListPage(request: TableRequest, signal: AbortSignal) {
 
   const departedCount = departedIds.length;
   const departed = departedCount === 0 ? undefined : { id: { in: departedIds } };
+  const searches = listTableSearches(request, await findSearchOptions(space, address.search, signal));
   let refusal: unknown;
-  for (const { isCounted, ...variant } of listQueryVariants(request)) {
+  for (const { isCounted, ...variant } of listQueryVariants(request, searches)) {
     try {
       return await runQuery(
         buildListQuery(space, { isCounted, derived, departedCount }),
@@ -92,8 +94,10 @@ interface QueryVariant extends ListVariant {
 }
 
 /** Returns the variants of the list query, in the order in which to try them. */
-function listQueryVariants(request: TableRequest): readonly QueryVariant[] {
-  const searches = listTableSearches(request);
+function listQueryVariants(
+  request: TableRequest,
+  searches: readonly SearchStrategy[],
+): readonly QueryVariant[] {
   const withCount = (search: SearchStrategy) =>
     listVariants(request, search).map((variant) => ({ ...variant, isCounted: true }));
   const withoutCount = (search: SearchStrategy) =>

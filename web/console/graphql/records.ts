@@ -156,6 +156,17 @@ export function buildRowQuery(
   };
 }
 
+/** Builds the query for the id of the row that follows `offset` other rows. */
+export const buildOffsetQuery = ({
+  many,
+}: SpaceDescription): TypedOperation<
+  { readonly page: Pick<ListPage, 'nodes'> },
+  { readonly offset: number }
+> => ({
+  name: 'RowAtOffset',
+  text: `query RowAtOffset($offset: Int) { page: ${many}(first: 1, offset: $offset) { nodes { id } } }`,
+});
+
 export const maxSuggestions = 10;
 
 /** Builds the query for the rows that the input of a reference suggests. */

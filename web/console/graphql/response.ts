@@ -9,6 +9,8 @@ export class ApiError extends Error {
   readonly reason: string | null;
   /** The name of the violated constraint, such as `room_id.same`; null for other errors. */
   readonly constraint: string | null;
+  /** For a write that row-level rules have refused: the paths of the inputs that have rules of their own. */
+  readonly guardedFields: readonly string[];
   /** True if the same request can be sent again. */
   readonly retryable: boolean;
   /** One error for each invalid argument, if the gateway lists them. Otherwise the list contains only this error. */
@@ -17,13 +19,14 @@ export class ApiError extends Error {
   constructor(
     message: string,
     facts: Pick<ApiError, 'code' | 'field' | 'reason' | 'retryable'> &
-      Partial<Pick<ApiError, 'constraint' | 'errors'>>,
+      Partial<Pick<ApiError, 'constraint' | 'errors' | 'guardedFields'>>,
   ) {
     super(message);
     this.code = facts.code;
     this.field = facts.field;
     this.reason = facts.reason;
     this.constraint = facts.constraint ?? null;
+    this.guardedFields = facts.guardedFields ?? [];
     this.retryable = facts.retryable;
     this.errors = facts.errors ?? [this];
   }
@@ -77,18 +80,24 @@ function findAtPath(root: unknown, path: readonly (string | number)[]): unknown 
 const asString = (value: unknown): string | null => (typeof value === 'string' ? value : null);
 
 function toApiError({ message, extensions = {} }: ResponseError): ApiError {
-  const { code, field, reason, constraint, retryable, errors } = extensions;
+  const { code, field, reason, constraint, guardedFields, retryable, errors } = extensions;
   const facts = {
     code: asString(code) ?? 'INTERNAL_SERVER_ERROR',
     field: asString(field),
     reason: asString(reason),
     constraint: asString(constraint),
+    guardedFields: Array.isArray(guardedFields) ? guardedFields.map(String) : [],
     retryable: retryable === true,
   };
   if (!Array.isArray(errors)) return new ApiError(message, facts);
 
   // Each entry describes one invalid argument, and inherits the message and the code.
-  const argumentErrors = errors.map((entry) => toApiError({ message, extensions: { ...entry, code } }));
+  const argumentErrors = errors.map((entry) => {
+    // The rules that the message names are those of one row.
+    const isOtherRefusedRow = facts.code.endsWith('_FORBIDDEN') && entry.field !== field;
+    if (isOtherRefusedRow) return toApiError({ message: '', extensions: { ...entry, code } });
+    return toApiError({ message, extensions: { ...entry, code, guardedFields } });
+  });
   return new ApiError(message, { ...facts, errors: argumentErrors });
 }
 

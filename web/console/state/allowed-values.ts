@@ -37,13 +37,19 @@ function listAllowedInRow(field: FieldDescription, row: ApiRow | null): readonly
   return [String(storedValue), ...nextValues];
 }
 
+/** Names the permission or the rules that keep the user from changing a field. */
+export const explainRefusedChange = ({ updateRequirement }: FieldDescription): string =>
+  updateRequirement === undefined
+    ? 'Cannot be changed.'
+    : `You may not change this value. ${updateRequirement}`;
+
 /** Says why a constraint or a row-level rule forbids every change of a stored value. Null if neither does. */
 export function explainFixedValue(field: FieldDescription, row: ApiRow): string | null {
   const isImmutable = field.constraints?.some(({ kind }) => kind === 'immutable') === true;
   if (isImmutable) return 'Cannot be changed.';
 
   const isRefused = isDenied(row, 'update') || isDenied(row, `write ${field.name}`);
-  if (field.can.update && isRefused) return 'You may not change this value.';
+  if (field.can.update && isRefused) return explainRefusedChange(field);
 
   const isFinal = listAllowedInRow(field, row)?.length === 1;
   return isFinal ? `"${formatValue(row, field)}" is final.` : null;

@@ -1,4 +1,4 @@
-import { camelCaseToWords, type SpaceDescription } from '../../spaces.js';
+import { camelCaseToWords, type FieldDescription, type SpaceDescription } from '../../spaces.js';
 import { getCellValue } from '../graphql/records.js';
 import type { ApiError } from '../graphql/response.js';
 import type { ChildList } from '../graphql/row-queries.js';
@@ -190,16 +190,26 @@ function listMovedChildren(family: FamilyForm, { many }: SpaceDescription): read
   });
 }
 
+/** True if a rule of the row tests a value that the form writes. A new row has all of its values written. */
+const isRuleSuspect = ({ row, edits }: RowFormState, { name, isTestedByRule }: FieldDescription): boolean =>
+  isTestedByRule === true && (row === null || Object.hasOwn(edits, name));
+
 /** Returns the places at which the form can show a problem. The inputs of a child come before the whole child, because they are more specific. */
 function listProblemLocations(family: FamilyForm): readonly ProblemLocation[] {
-  const locations: ProblemLocation[] = listSavedFields(family.space, family.form);
+  const locations: ProblemLocation[] = listSavedFields(family.space, family.form).map((field) => ({
+    name: field.name,
+    isSuspect: isRuleSuspect(family.form, field),
+  }));
 
   for (const child of family.lists.flatMap((list) => listWrittenChildren(family, list))) {
     const { prefix, path, space, form } = child;
     const fields = child.kind === 'remove' ? [] : listSavedFields(space, form);
     // The reference to the parent has no input that could show its problem.
     const inputFields = fields.filter((field) => field !== form.parentReference);
-    for (const { name } of inputFields) locations.push({ name: prefix + name, path: `${path}.${name}` });
+    for (const field of inputFields) {
+      const { name } = field;
+      locations.push({ name: prefix + name, path: `${path}.${name}`, isSuspect: isRuleSuspect(form, field) });
+    }
 
     const wholeChild = { name: getChildName(child), path, subject: `This ${camelCaseToWords(space.one)}` };
     const reference = form.parentReference;

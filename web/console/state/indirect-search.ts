@@ -1,4 +1,5 @@
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
+import type { SearchStrategy } from '../graphql/records.js';
 import type { FilterVariable } from './conditions.js';
 import { joinFilters, toOperand } from './search.js';
 
@@ -22,10 +23,13 @@ function findLabel({ relation }: FieldDescription, spaces: readonly SpaceDescrip
 }
 
 /** Returns the indirect columns in which the user can search. */
-export function listIndirectColumns({ spaces, space }: SearchScope): readonly FieldDescription[] {
+export function listIndirectColumns(
+  { spaces, space }: SearchScope,
+  { operator }: SearchStrategy,
+): readonly FieldDescription[] {
   const references = space.fields.filter((field) => findLabel(field, spaces) !== null);
   // A derived field can turn an indexed search into a scan.
-  return space.search?.isDeclared ? references : [...references, ...space.derived.filter(isText)];
+  return operator === 'words' ? references : [...references, ...space.derived.filter(isText)];
 }
 
 /** Without a collation, `contains` is case-sensitive. So the usual spellings of a word are tried. */
@@ -70,5 +74,10 @@ export function buildIndirectFilter(
 ): FilterVariable {
   const label = findLabel(column, spaces);
   if (label === null) return buildFieldsFilter(space, [column], text);
-  return { [label.key]: buildFieldsFilter(label.target, label.fields, text) };
+
+  const labelFilter = buildFieldsFilter(label.target, label.fields, text);
+  const referenceFilter = { [label.key]: labelFilter };
+  // A text that finds the reports of a manager must find that manager too.
+  const isSelfReference = label.target.many === space.many;
+  return isSelfReference ? { [space.filterKeys.or]: [labelFilter, referenceFilter] } : referenceFilter;
 }

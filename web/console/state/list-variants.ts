@@ -2,7 +2,7 @@ import type { SearchStrategy } from '../graphql/records.js';
 import type { ApiError } from '../graphql/response.js';
 import { listIndirectColumns } from './indirect-search.js';
 import { type ConsoleListRequest, hasLabelOrder } from './list-request.js';
-import { listSearchStrategies } from './search.js';
+import { listSearchStrategies, type SearchOptions } from './search.js';
 
 /* The ways to ask for the rows of a list. If the cluster refuses one variant, the console tries the next, which is simpler. */
 
@@ -15,10 +15,11 @@ export interface ListVariant {
 /** Returns the searches of a table, the most thorough first. Without a search text they would send the same query, so one is enough. */
 export function listTableSearches(
   request: ConsoleListRequest,
+  options: SearchOptions = {},
 ): readonly [SearchStrategy, ...SearchStrategy[]] {
-  const searches = listSearchStrategies(request.space);
+  const searches = listSearchStrategies(request.space, options);
   if (request.address.search.trim() === '') return [searches[0]];
-  const indirect = listIndirectColumns(request);
+  const indirect = listIndirectColumns(request, searches[0]);
   return indirect.length === 0 ? searches : [{ ...searches[0], indirect }, ...searches];
 }
 

@@ -241,13 +241,18 @@ const rowErrorPattern = /^(?<rowType>\w+)_(?<rowProblem>CHANGED|EXISTS|IN_USE|NO
 /** Matches the details at the end of an IN_USE message: `, or to a row that would be removed with it`, or `: see employees`. */
 const inUseDetailsPattern = /(, or to|: see) .*/;
 
+/** Captures which rules a refused row must match, without the advice on how to declare these rules. */
+const ruleRequirementsPattern = /row-level rule(: .*?)(?:; update: .*)?$/;
+
 /** Returns a message for the user that says what went wrong, and what to do. */
 export function describeError({ code, message, reason }: ApiError): string {
   const { rowType = '', rowProblem } = rowErrorPattern.exec(code)?.groups ?? {};
   const thisRow = `This ${rowType.toLowerCase().replaceAll('_', ' ')}`;
 
-  // The message of the gateway names the rules by their paths in config.yaml, which mean nothing to a user.
-  if (code.endsWith('_FORBIDDEN')) return 'You are not allowed to make this change. Nothing was changed.';
+  if (code.endsWith('_FORBIDDEN')) {
+    const requirements = ruleRequirementsPattern.exec(message)?.[1] ?? '';
+    return `You are not allowed to make this change${requirements.replaceAll(' it must ', ' the row must ')}. Nothing was changed.`;
+  }
 
   switch (rowProblem ?? code) {
     case 'CHANGED':

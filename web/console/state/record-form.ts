@@ -222,6 +222,8 @@ export interface ProblemLocation {
   readonly path?: string;
   /** Set for a child as a whole: the words that name the child in a message, such as `This line`. */
   readonly subject?: string;
+  /** True for an input whose value is sent, and is tested by a rule of its row. */
+  readonly isSuspect?: boolean;
 }
 
 /**
@@ -239,10 +241,26 @@ export function assignErrorsToInputs(
   // The order is reversed, so that the first error of an input overwrites its later errors.
   for (const error of errors.toReversed()) {
     // The trailing dots keep `title` from matching `input.titleColor`.
-    const input = inputs.find(({ name, path = name }) => `${error.field}.`.startsWith(`input.${path}.`));
+    const input =
+      findRefusedInput(inputs, error) ??
+      inputs.find(({ name, path = name }) => `${error.field}.`.startsWith(`input.${path}.`));
     problems[input?.name ?? ''] = describeProblem(error, input, spaces);
   }
   return problems;
+}
+
+/** A rule refuses a row as a whole. Returns the input that can have caused the refusal, if there is exactly one. */
+function findRefusedInput(
+  inputs: readonly ProblemLocation[],
+  { code, field: rowPath, guardedFields }: ApiError,
+): ProblemLocation | undefined {
+  if (!code.endsWith('_FORBIDDEN')) return undefined;
+  const suspects = inputs.filter(({ name, path = name, isSuspect }) => {
+    const inputPath = `input.${path}`;
+    const isInRow = inputPath.slice(0, inputPath.lastIndexOf('.')) === rowPath;
+    return guardedFields.includes(inputPath) || (isInRow && isSuspect === true);
+  });
+  return suspects.length === 1 ? suspects[0] : undefined;
 }
 
 function describeProblem(
@@ -256,7 +274,8 @@ function describeProblem(
     return isAtInput ? violation.sentence : `${location?.title ?? violation.title}: ${violation.sentence}`;
   }
 
-  if (location === undefined || error.reason === null) return describeError(error);
+  const isRefusedByRule = error.code.endsWith('_FORBIDDEN');
+  if (location === undefined || error.reason === null || isRefusedByRule) return describeError(error);
   if (location.subject === undefined) return formatReasonAsSentence(error.reason);
-  return error.code.endsWith('_FORBIDDEN') ? describeError(error) : `${location.subject} ${error.reason}.`;
+  return `${location.subject} ${error.reason}.`;
 }

@@ -52,3 +52,15 @@ export function selectExactMatches(
   });
   return rowWithId === undefined ? matchingRows : [rowWithId, ...matchingRows];
 }
+
+/** Returns the exact matches, or else the only row that the search has found. */
+export function selectIntendedRows(
+  lookup: { field: FieldDescription; space: SpaceDescription; text: string },
+  candidates: ReferenceCandidates,
+): readonly ApiRow[] {
+  const exactMatches = selectExactMatches(lookup, candidates);
+  // A mistyped id must be refused, and not choose a row that has this number in another field.
+  const isNumber = /^\s*\d+\s*$/.test(lookup.text);
+  const isOnlyCompletion = exactMatches.length === 0 && candidates.others.length === 1 && !isNumber;
+  return isOnlyCompletion ? candidates.others : exactMatches;
+}

@@ -18,17 +18,24 @@ const maxGraphQLInt = 2 ** 31 - 1;
 /** The `example` that the gateway gives for an id that can be any string. */
 const stringIdExample = 'a';
 
+export interface SearchOptions {
+  /** True if the space is small enough to be scanned, although it has a full-text index. */
+  readonly prefersScan?: boolean;
+}
+
 /**
  * Returns the most thorough way to search a space, followed by a cheaper fallback if there is one.
- * - With a full-text index: words, plus exact matches in other indexed text fields. The fallback is words alone.
+ * - With a full-text index: words, plus exact matches in other indexed text fields. The fallback is words alone. With `prefersScan`,
+ *   substrings come first.
  * - Without a full-text index: substrings of all text fields. The fallback is prefixes of the indexed text fields.
  */
-export function listSearchStrategies({
-  fields,
-  search,
-}: SpaceDescription): readonly [SearchStrategy, ...SearchStrategy[]] {
+export function listSearchStrategies(
+  { fields, search }: SpaceDescription,
+  { prefersScan = false }: SearchOptions = {},
+): readonly [SearchStrategy, ...SearchStrategy[]] {
   const textFields = fields.filter(({ operators }) => operators.includes('contains')).slice(0, maxTextFields);
   const indexedFields = textFields.filter(({ isIndexed }) => isIndexed);
+  const substringSearch: SearchStrategy = { operator: 'contains', fields: textFields };
 
   const hasFullTextIndex = search?.isDeclared === true;
   if (hasFullTextIndex) {
@@ -37,11 +44,11 @@ export function listSearchStrategies({
     const exactFields = indexedFields.filter(
       (field) => !fullTextFields.includes(field) && !field.hasReadRule,
     );
+    if (prefersScan) return [substringSearch, wordSearch];
     if (exactFields.length === 0) return [wordSearch];
     return [{ ...wordSearch, exact: exactFields }, wordSearch];
   }
 
-  const substringSearch: SearchStrategy = { operator: 'contains', fields: textFields };
   if (indexedFields.length === 0) return [substringSearch];
   return [substringSearch, { operator: 'startsWith', fields: indexedFields }];
 }
@@ -75,15 +82,18 @@ export function buildRowIdFilter({ fields }: SpaceDescription, text: string): Fi
 }
 
 /** Returns an equality filter for each field in which the word can be a number or a UUID. Empty for an ordinary word. */
-function buildNumberFilters({ fields, search }: SpaceDescription, word: string): readonly FilterVariable[] {
+function buildNumberFilters(
+  { fields }: SpaceDescription,
+  { operator }: SearchStrategy,
+  word: string,
+): readonly FilterVariable[] {
   const filters: FilterVariable[] = [];
   for (const field of fields) {
     const isNonKeyReference = field.relation !== null && !field.isKey;
     if (isNonKeyReference) continue;
     if (!field.operators.includes('eq')) continue;
     // One field without an index would turn an indexed search into a scan.
-    const hasFullTextIndex = search?.isDeclared === true;
-    if (hasFullTextIndex && !field.isIndexed) continue;
+    if (operator === 'words' && !field.isIndexed) continue;
 
     const operand = toOperand(word, field);
     if (operand !== null) filters.push({ [field.name]: { eq: operand } });
@@ -107,6 +117,7 @@ function buildWholeTextFilters(
 /** Returns the filter that requires all words. Each word that is among `numbers` can also match as the value of a number field. */
 function buildAllWordsFilter(
   space: SpaceDescription,
+  strategy: SearchStrategy,
   { words, numbers }: { words: readonly string[]; numbers: readonly string[] },
 ): FilterVariable {
   const { and: andKey, or: orKey } = space.filterKeys;
@@ -119,7 +130,7 @@ function buildAllWordsFilter(
   if (ordinaryWords !== '') requiredFilters.push(joinFilters(orKey, buildWordFilters(ordinaryWords)));
 
   for (const number of numbers) {
-    const alternatives = [...buildWordFilters(number), ...buildNumberFilters(space, number)];
+    const alternatives = [...buildWordFilters(number), ...buildNumberFilters(space, strategy, number)];
     requiredFilters.push(joinFilters(orKey, alternatives));
   }
   return joinFilters(andKey, requiredFilters);
@@ -140,8 +151,10 @@ export function buildSearchTextFilter(
   if (strategy.operator === 'startsWith') return joinFilters(orKey, [...wholeTextFilters, ...idFilters]);
 
   const words = text.split(/\s+/);
-  const numbers = words.filter((word) => buildNumberFilters(space, word).length > 0).slice(0, maxNumbers);
-  const alternatives = [buildAllWordsFilter(space, { words, numbers }), ...wholeTextFilters];
+  const numbers = words
+    .filter((word) => buildNumberFilters(space, strategy, word).length > 0)
+    .slice(0, maxNumbers);
+  const alternatives = [buildAllWordsFilter(space, strategy, { words, numbers }), ...wholeTextFilters];
   // If the text has numbers, the filter for all words already compares them with the id.
   if (numbers.length === 0) alternatives.push(...idFilters);
   return joinFilters(orKey, alternatives);

@@ -1,4 +1,5 @@
 import { downloadExport, type FileRequest } from '../../api/files.js';
+import { findSearchOptions } from '../../api/space-size.js';
 import { ApiError } from '../../graphql/response.js';
 import { unescapeRowId } from '../../state/address.js';
 import { type ConsoleListRequest, buildListVariables } from '../../state/list-request.js';
@@ -18,7 +19,8 @@ export async function downloadList(
   request: FileRequest,
   onBytes: (bytes: number) => void,
 ): Promise<Blob> {
-  const variants = listTableSearches(list).flatMap((search) => listVariants(list, search));
+  const searchOptions = await findSearchOptions(list.space, list.address.search, request.signal);
+  const variants = listTableSearches(list, searchOptions).flatMap((search) => listVariants(list, search));
 
   let lastRefusal: unknown;
   for (const variant of variants) {

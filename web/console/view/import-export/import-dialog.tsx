@@ -36,7 +36,7 @@ export function ImportDialog(props: Props) {
   const targetFields = findTargetFields(props);
   const canOverwriteCells = targetFields !== null;
   const { source, setSource, answers, setAnswers, mode, chooseMode, chooseFile } = useImportChoices(
-    canOverwriteCells ? { by: overwriteCellsMode } : {},
+    canOverwriteCells && !isWholeTable(props) ? { by: overwriteCellsMode } : {},
   );
   const targetRowIds = mode === overwriteCellsMode && targetCell !== null ? targetCell.rowIds : null;
 
@@ -139,10 +139,13 @@ function useImportChoices(initialAnswers: ImportAnswers) {
   return { source, setSource, answers, setAnswers, mode, chooseMode, chooseFile };
 }
 
+/** True if the pasted text begins with the names of several fields. A single name can be a value, as `Manager` is a position. */
+const isWholeTable = ({ pastedText, space }: Props): boolean =>
+  beginsWithHeader(pastedText ?? '', listColumns(space), 2);
+
 /** Returns the fields of the table cells that the pasted text would overwrite. Null if the text cannot overwrite cells. */
 function findTargetFields({ pastedText, targetCell, space, address }: Props): readonly string[] | null {
-  if (!pastedText || targetCell === null) return null;
-  if (!space.can.update || beginsWithHeader(pastedText, listColumns(space))) return null;
+  if (!pastedText || targetCell === null || !space.can.update) return null;
   return findOverwrittenFields(pastedText, getVisibleColumns(space, address), targetCell.fieldName);
 }
 

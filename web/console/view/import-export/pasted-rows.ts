@@ -41,8 +41,12 @@ export function readFirstLineCells(text: string): readonly string[] {
 /** Drops case, text in parentheses, and all but letters and digits: `Unit price (EUR)` becomes `unitprice`. */
 const normalizeName = (name: string): string => name.toLowerCase().replaceAll(/\(.*\)|[^\p{L}\p{N}]/gu, '');
 
-/** True if at least half of the non-empty cells name a field or its relation. */
-export function isHeader(cells: readonly string[], fields: readonly FieldDescription[]): boolean {
+/** True if at least half of the non-empty cells, and at least `minNames` of them, name a field or its relation. */
+export function isHeader(
+  cells: readonly string[],
+  fields: readonly FieldDescription[],
+  minNames = 1,
+): boolean {
   const knownNames = new Set<string>();
   for (const { name, relation } of fields) {
     knownNames.add(normalizeName(name));
@@ -53,13 +57,13 @@ export function isHeader(cells: readonly string[], fields: readonly FieldDescrip
   const titles = cells.length === 1 ? cells.flatMap((cell) => cell.split(/[,;]/)) : cells;
   const names = titles.map(normalizeName).filter((name) => name !== '');
   const matchCount = names.filter((name) => knownNames.has(name)).length;
-  return names.length > 0 && matchCount >= names.length / 2;
+  return matchCount >= minNames && matchCount >= names.length / 2;
 }
 
 /** True if the first line names fields. A text with only one line is always data. */
-export function beginsWithHeader(text: string, fields: readonly FieldDescription[]): boolean {
+export function beginsWithHeader(text: string, fields: readonly FieldDescription[], minNames = 1): boolean {
   const hasSeveralLines = /[\r\n]/.test(text.trim());
-  return hasSeveralLines && isHeader(readFirstLineCells(text), fields);
+  return hasSeveralLines && isHeader(readFirstLineCells(text), fields, minNames);
 }
 
 /** Assigns the columns to the cells of a line, from left to right. Returns each cell's field name, or '' if no column is left. */
@@ -136,6 +140,12 @@ export function findOverwrittenFields(
   const coveredColumns = availableColumns.slice(0, cellCount);
   if (coveredColumns.some(({ isKey }) => isKey)) return null;
   return coveredColumns.map((field) => field.name);
+}
+
+/** Returns the text without its first line. */
+export function dropFirstLine(text: string): string {
+  const [, ...otherLines] = splitPastedLines(text);
+  return otherLines.map((cells) => `${cells.join('\t')}\n`).join('');
 }
 
 /** Returns the text with a new first column that has one id for each line. */

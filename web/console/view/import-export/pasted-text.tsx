@@ -7,6 +7,7 @@ import { getVisibleColumns } from '../table/columns.js';
 import { emptyAnswer } from './import-answers.js';
 import {
   beginsWithHeader,
+  dropFirstLine,
   readFirstLineCells,
   guessFields,
   splitPastedLines,
@@ -38,9 +39,9 @@ interface Props {
 export function PastedText(props: Props) {
   const { space, initialText, targetRowIds, onSource } = props;
   const { table, changeText, toggleHeader, assignField } = usePastedTable(props);
-  const { text, hasHeader, fieldNames } = table;
+  const { text, dataText, hasHeader, fieldNames } = table;
   const overwritesCells = targetRowIds !== null;
-  const hasTooManyLines = overwritesCells && [...splitPastedLines(text)].length > targetRowIds.length;
+  const hasTooManyLines = overwritesCells && [...splitPastedLines(dataText)].length > targetRowIds.length;
   const isEmpty = text.trim() === '';
 
   useEffect(() => {
@@ -69,13 +70,15 @@ export function PastedText(props: Props) {
           lines, choose a larger page, or paste them with their ids.
         </p>
       )}
-      {!isEmpty && !overwritesCells && (
+      {!isEmpty && (
         <label class="option">
           <input type="checkbox" checked={hasHeader} onChange={toggleHeader} />
           The text has a header
         </label>
       )}
-      {!isEmpty && !hasHeader && <FieldChoices space={space} table={table} onAssign={assignField} />}
+      {!isEmpty && (overwritesCells || !hasHeader) && (
+        <FieldChoices space={space} table={table} onAssign={assignField} />
+      )}
     </>
   );
 }
@@ -83,9 +86,11 @@ export function PastedText(props: Props) {
 /** The text, and how its columns are understood. */
 interface PastedTable {
   readonly text: string;
+  /** The text without its header. */
+  readonly dataText: string;
   readonly firstLineCells: readonly string[];
   readonly hasHeader: boolean;
-  /** The field of each column, or '' to skip the column. Unused if the text has a header. */
+  /** The field of each column, or '' to skip the column. Unused for whole rows with a header. */
   readonly fieldNames: readonly string[];
 }
 
@@ -96,8 +101,12 @@ function usePastedTable(props: Props) {
   const [headerChoice, setHeaderChoice] = useState<boolean | null>(null);
   const [chosenFields, setChosenFields] = useState<readonly string[]>(targetFields ?? []);
 
-  const canHaveHeader = targetRowIds === null;
-  const hasHeader = canHaveHeader && (headerChoice ?? beginsWithHeader(text, listColumns(space)));
+  // Over cells, only the names of their own columns are a header.
+  const headerFields = listColumns(space).filter(
+    ({ name }) => targetRowIds === null || targetFields?.includes(name) === true,
+  );
+  const hasHeader = headerChoice ?? beginsWithHeader(text, headerFields);
+  const dataText = hasHeader ? dropFirstLine(text) : text;
   const firstLineCells = readFirstLineCells(text);
   const hasChoiceForEachColumn = chosenFields.length === firstLineCells.length;
   const columnNames = hasChoiceForEachColumn ? chosenFields : proposeFields(firstLineCells, props);
@@ -123,7 +132,7 @@ function usePastedTable(props: Props) {
     setChosenFields(fieldNames.with(columnIndex, fieldName));
   }
 
-  const table: PastedTable = { text, firstLineCells, hasHeader, fieldNames };
+  const table: PastedTable = { text, dataText, firstLineCells, hasHeader, fieldNames };
   return { table, changeText, toggleHeader, assignField };
 }
 
@@ -144,16 +153,17 @@ function proposeFields(cells: readonly string[], props: Props): readonly string[
 }
 
 /** Builds the file to upload. Adds a header line if the text lacks one, and a column of row ids if it overwrites cells. */
-function buildSource({ text, hasHeader, fieldNames }: PastedTable, props: Props): UploadSource {
+function buildSource({ text, dataText, hasHeader, fieldNames }: PastedTable, props: Props): UploadSource {
   const { space, textFromConsole, targetRowIds } = props;
   const knownFormat = text === textFromConsole ? consoleFormat : {};
-  if (hasHeader) return { body: new Blob([text]), extension: 'csv', addedLines: 0, parameters: knownFormat };
+  if (hasHeader && targetRowIds === null)
+    return { body: new Blob([text]), extension: 'csv', addedLines: 0, parameters: knownFormat };
 
-  const lines = targetRowIds === null ? text : prependIdColumn(text, targetRowIds);
+  const lines = targetRowIds === null ? text : prependIdColumn(dataText, targetRowIds);
   const header = targetRowIds === null ? fieldNames : [getIdColumnName(space), ...fieldNames];
   const file = prependHeaderLine(lines, header);
   const parameters = { ...knownFormat, delimiter: 'tab', ignore: file.skipped.join(',') };
-  return { body: new Blob([file.text]), extension: 'csv', addedLines: 1, parameters };
+  return { body: new Blob([file.text]), extension: 'csv', addedLines: hasHeader ? 0 : 1, parameters };
 }
 
 /** Returns the name of the primary key's field, or `id` for a composite key. */

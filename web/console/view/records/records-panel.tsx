@@ -9,7 +9,7 @@ import { updateAddress } from '../../state/outdated-address.js';
 import { lazy } from '../lazy.js';
 import { closeDialog } from '../navigation.js';
 import { recordDialogWrite } from '../table/undo-steps.js';
-import { getVisibleColumns } from '../table/columns.js';
+import { getVisibleColumns, useColumnsInAddress } from '../table/columns.js';
 import { RecordList } from './record-list.js';
 import { noActivity, StatusLine, type ViewActivity } from './status-line.js';
 import { AddButton, Toolbar } from './toolbar.js';
@@ -45,6 +45,7 @@ export function RecordsPanel(props: Props) {
   // Grows when the live updates must restart, such as after an election.
   const restartCount = useRestartCount(live);
   const columns = getVisibleColumns(space, address);
+  useColumnsInAddress(space, address);
   const derived = columns.filter((column) => space.derived.includes(column));
   // The list is also loaded behind the groups, which take their filter from it. A new `revision` reloads the list.
   const listRequest = { spaces, space, address: removeGrouping(address), derived, revision: reloadCount };
@@ -64,7 +65,7 @@ export function RecordsPanel(props: Props) {
   const closeSelectionDialog = () => selection.setRowsToRemove([]);
 
   function finishDialog(message: string, written?: WritePayload): void {
-    setStatus(linkMessageToAddedRow(message, address, written));
+    setStatus(linkMessageToRow(message, { space, address, written }));
     recordDialogWrite(space);
     selection.select([]);
     reload();
@@ -199,14 +200,21 @@ function requestsPermittedDialog(address: ConsoleAddress, space: SpaceDescriptio
   return address.remove !== '' && space.can.remove;
 }
 
-/** Makes the message a link if the dialog has added a row, because a new row is often on another page of the list. */
-function linkMessageToAddedRow(
+/**
+ * Makes the message a link to the page of the written row. A saved row is often on another page of the list, and the history of a removed
+ * row can put that row back.
+ */
+function linkMessageToRow(
   message: string,
-  address: ConsoleAddress,
-  written: WritePayload | undefined,
+  {
+    space,
+    address,
+    written,
+  }: Pick<Props, 'space' | 'address'> & { readonly written: WritePayload | undefined },
 ): ComponentChildren {
-  if (address.edit !== 'new' || !written?.row) return message;
-  const link = formatConsoleAddress({ ...address, edit: '', row: escapeRowId(written.row.id) });
+  const isRemoval = address.edit === '';
+  if (!written?.row || (isRemoval && space.history === undefined)) return message;
+  const link = formatConsoleAddress({ ...address, edit: '', remove: '', row: escapeRowId(written.row.id) });
   return <a href={link}>{message}</a>;
 }
 

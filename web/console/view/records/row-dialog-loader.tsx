@@ -1,10 +1,11 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { camelCaseToTitle, camelCaseToWords } from '../../../spaces.js';
+import { camelCaseToTitle } from '../../../spaces.js';
 import { queryGateway } from '../../api/query.js';
 import { type ApiRow, buildRowQuery } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import { type ConsoleAddress, unescapeRowId } from '../../state/address.js';
 import { describeError } from '../../state/messages.js';
+import { describeMissingRow } from '../../state/missing-row.js';
 import { Button } from '../button.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
 import { closeDialog } from '../navigation.js';
@@ -65,7 +66,7 @@ function useDialogRow({ space, address, records }: Props) {
     setProblem(null);
     try {
       const { row: storedRow } = await queryGateway(buildRowQuery(space), { id });
-      if (storedRow === null) setProblem(`This ${camelCaseToWords(space.one)} does not exist.`);
+      if (storedRow === null) setProblem(describeMissingRow(space));
       else setRow(storedRow);
       return storedRow;
     } catch (error) {

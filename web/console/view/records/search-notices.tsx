@@ -17,7 +17,8 @@ import type { PageNoticeProps } from './short-list-notice.js';
  */
 export function FallbackSearchNotice({ space, page }: PageNoticeProps) {
   const usedSearch = page.search;
-  if (!usedSearch) return null;
+  // No search is more thorough than that for substrings.
+  if (!usedSearch || usedSearch.operator === 'contains') return null;
 
   const [preferredSearch] = listSearchStrategies(space);
   const exactFields = preferredSearch.exact;
@@ -38,8 +39,9 @@ export function FallbackSearchNotice({ space, page }: PageNoticeProps) {
 
 /** Appears if the cluster has refused to search the indirect columns, or to sort by a label. */
 export function IndirectColumnsNotice({ page, ...request }: PageNoticeProps) {
-  const isNarrowed = request.address.search.trim() !== '' && page.search && !page.search.indirect;
-  const skippedColumns = isNarrowed ? listIndirectColumns(request) : [];
+  const { search } = page;
+  const isNarrowed = request.address.search.trim() !== '' && search && !search.indirect;
+  const skippedColumns = isNarrowed ? listIndirectColumns(request, search) : [];
   if (skippedColumns.length === 0 && !page.sortsByIds) return null;
   return (
     <p class="notice" role="status">
@@ -70,6 +72,7 @@ export function SearchScopeNotice({ spaces, space, address, page }: PageNoticePr
   return (
     <p class="notice search-scope">
       The search looks in {scope}
+      {operator === 'words' && ' for the beginnings of words'}
       {indirect.length > 0 && `, in ${joinTitlesWithOr(indirect)}`}
       {exact && `, and for the exact ${joinTitlesWithOr(exact)}`}
       {relatedLabels.length === 0

@@ -11,9 +11,12 @@ export interface PageNoticeProps extends ConsoleListRequest {
 
 /** Says why the list is empty, or that `address.id` restricts it to one row. */
 export function ShortListNotice({ space, address, page }: PageNoticeProps) {
+  // The text must not reveal whether hidden rows exist.
+  const visibleOnly = space.omitsHidden ? ' that you can see' : '';
   if (address.id !== '') {
     const rowName = `${camelCaseToWords(space.one)} ${unescapeRowId(address.id)}`;
-    const text = page.totalCount === 0 ? `There is no ${rowName}.` : `Only ${rowName} is listed.`;
+    const text =
+      page.totalCount === 0 ? `There is no ${rowName}${visibleOnly}.` : `Only ${rowName} is listed.`;
     return (
       <p class="empty">
         {text} <ShowAllButton label="Show all" />
@@ -29,11 +32,13 @@ export function ShortListNotice({ space, address, page }: PageNoticeProps) {
   if (isFiltered) {
     return (
       <p class="empty">
-        No {pluralName} match this filter. <ShowAllButton label="Clear filter" />
+        No {pluralName}
+        {visibleOnly} match this filter. <ShowAllButton label="Clear filter" />
       </p>
     );
   }
 
+  if (space.omitsHidden) return <p class="empty">There are no {pluralName} that you can see.</p>;
   return (
     <p class="empty">
       No {pluralName} yet.{space.can.add && ' Add the first one.'}

@@ -10,6 +10,7 @@ import { findChildLists } from '../../state/child-forms.js';
 import { allowsAction } from '../../state/denials.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import { describeError } from '../../state/messages.js';
+import { describeMissingRow } from '../../state/missing-row.js';
 import { maxListsWithoutSearch, searchByName } from '../../state/name-search.js';
 import { formatRowLabel } from '../../state/values.js';
 import { Button } from '../button.js';
@@ -65,7 +66,7 @@ function RowPageContent({ onActivity, ...request }: Props) {
       )}
       {family !== null && family.row === null && (
         <p class="notice" role="status">
-          This {camelCaseToWords(space.one)} does not exist.
+          {describeMissingRow(space)}
         </p>
       )}
       {row !== null && (

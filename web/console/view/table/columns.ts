@@ -1,6 +1,8 @@
+import { useLayoutEffect } from 'preact/hooks';
 import { listColumns, type FieldDescription, type SpaceDescription } from '../../../spaces.js';
 import type { ConsoleAddress } from '../../state/address.js';
 import { findColumnByName } from '../../state/outdated-address.js';
+import { navigate } from '../navigation.js';
 
 /*
  * The user chooses which fields of a space are shown as columns. The choice is a comma-separated list of field names. It is kept in
@@ -33,4 +35,17 @@ export function getVisibleColumns(
   const columns = listColumns(space);
   if (!columns.some(isChosen)) return columns;
   return columns.filter((field) => field.isKey || isChosen(field));
+}
+
+/** Copies the stored choice into an address that has none, so that the URL shows the same columns in another browser. */
+export function useColumnsInAddress(space: SpaceDescription, address: ConsoleAddress): void {
+  // The effect follows each render, because another correction of the URL can drop the columns again.
+  useLayoutEffect(() => {
+    const isTableShown = address.row === '' && address.groups === '';
+    if (!isTableShown || address.columns !== '') return;
+
+    const columns = getVisibleColumns(space, address);
+    const hidesColumns = columns.length < listColumns(space).length;
+    if (hidesColumns) navigate({ columns: columns.map(({ name }) => name).join(',') }, 'same');
+  });
 }

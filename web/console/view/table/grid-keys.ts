@@ -1,6 +1,6 @@
 import type { ApiRow } from '../../graphql/records.js';
 import { escapeRowId } from '../../state/address.js';
-import { canChangeValue, explainFixedValue } from '../../state/allowed-values.js';
+import { canChangeValue, explainFixedValue, explainRefusedChange } from '../../state/allowed-values.js';
 import { navigate } from '../navigation.js';
 import { toggleRows } from '../records/use-selection.js';
 import { discardCellEdit, readCellState } from './cell-edits.js';
@@ -69,7 +69,7 @@ function handleCellKey(event: KeyboardEvent, grid: Grid, cell: GridCell): void {
 /** Says why a cell cannot be edited. Null if the cell is editable. */
 export function explainReadOnlyCell(cell: GridCell): string | null {
   if (canChangeValue(cell.field, cell.row)) return null;
-  return findSpecificReason(cell) ?? 'You may not change this value.';
+  return findSpecificReason(cell) ?? explainRefusedChange(cell.field);
 }
 
 function findSpecificReason({ space, row, field }: GridCell): string | null {
@@ -84,7 +84,8 @@ export function beginCellEdit(grid: Grid, cell: GridCell, mode: 'amend' | 'repla
   }
 
   // Typing always gets a response. Enter and a double click have other uses in an id, or in a read-only table.
-  const isUnexpected = grid.space.can.update && findSpecificReason(cell) !== null;
+  const hasReason = findSpecificReason(cell) !== null || cell.field.updateRequirement !== undefined;
+  const isUnexpected = grid.space.can.update && hasReason;
   const isFixed = mode === 'replace' || isUnexpected;
   if (isFixed) grid.setCellMode(cell, 'fixed');
   return isFixed;

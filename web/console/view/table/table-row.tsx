@@ -5,7 +5,7 @@ import { allowsAction } from '../../state/denials.js';
 import type { MarkedRow } from '../../state/marked-rows.js';
 import { formatRowName } from '../../state/values.js';
 import { navigate } from '../navigation.js';
-import { includesRow, type RowSelection, toggleRows } from '../records/use-selection.js';
+import { includesRow, type RowSelection, selectRange, toggleRows } from '../records/use-selection.js';
 import { readCellState } from './cell-edits.js';
 import { buildRowPageLink } from './cell-value.js';
 import { Cell } from './cell.js';
@@ -38,6 +38,7 @@ export function TableRow({ grid, row, mark }: MarkedRow & { readonly grid: Grid 
       data-id={row.id}
       data-mark={mark}
       onKeyDown={(event) => handleRowKey(event, grid, row)}
+      onMouseDown={(event) => handleRowPress(event, grid, row)}
     >
       <td class="select" onFocusIn={moveCursorToRow}>
         <SelectionCheckbox
@@ -82,6 +83,24 @@ export function TableRow({ grid, row, mark }: MarkedRow & { readonly grid: Grid 
   );
 }
 
+/** Shift with a click on a cell or a checkbox selects a range of rows. Any other click makes its row the start of the next range. */
+function handleRowPress(event: MouseEvent, { selection, selectableRows }: Grid, row: ApiRow): void {
+  const { target } = event;
+  // Links, buttons and editors have their own uses for Shift.
+  if (event.button !== 0 || !(target instanceof Element) || target.closest('a, button, .editor') !== null)
+    return;
+  if (!event.shiftKey) {
+    selection.anchorId.current = row.id;
+    return;
+  }
+
+  // The browser would select the text of the range, and a copy would then take that text in place of the rows.
+  event.preventDefault();
+  getSelection()?.removeAllRanges();
+  target.closest<HTMLElement>('input, [data-field]')?.focus();
+  selectRange(selection, row, selectableRows);
+}
+
 /**
  * Returns the cells of a row, and reuses them until something that they show changes. A page can have thousands of
  * cells, so a key press or a finished write must render only the cells of the affected row.
@@ -117,6 +136,12 @@ export function SelectionCheckbox({ label, rows, selection, tabIndex = 0 }: Chec
       tabIndex={tabIndex}
       checked={selectedCount > 0 && selectedCount === rows.length}
       indeterminate={selectedCount > 0 && selectedCount < rows.length}
+      onClick={(event) => {
+        // The press of the mouse button has already selected a range.
+        const isRangeEnd =
+          event.shiftKey && event.detail > 0 && event.currentTarget.closest('tbody') !== null;
+        if (isRangeEnd) event.preventDefault();
+      }}
       onChange={() => toggleRows(selection, rows)}
     />
   );
