@@ -88,6 +88,13 @@ describe('a paste on a cell', () => {
     },
   );
 
+  test('takes a line for values if only a part of it names the columns', async () => {
+    const page = await paste('Position\tSales\nSeller\tSales\n');
+    await dialog(page).getByRole('combobox', { name: 'Column 2: Sales' }).selectOption('Skip');
+    await confirm(page, '2 to update');
+    await untilColumn(page, 'position', 'Clerk,Position,Seller,Clerk,Clerk');
+  });
+
   test('skips the title of its own column', async () => {
     const page = await paste('Position\nSeller\n');
     await confirm(page, '1 to update');

@@ -96,16 +96,12 @@ interface PastedTable {
 
 /** Holds the user's edits. The header and the fields are guessed until the user chooses them. */
 function usePastedTable(props: Props) {
-  const { space, initialText, targetFields, targetRowIds, onSource } = props;
+  const { space, initialText, targetFields, onSource } = props;
   const [text, setText] = useState(initialText);
   const [headerChoice, setHeaderChoice] = useState<boolean | null>(null);
   const [chosenFields, setChosenFields] = useState<readonly string[]>(targetFields ?? []);
 
-  // Over cells, only the names of their own columns are a header.
-  const headerFields = listColumns(space).filter(
-    ({ name }) => targetRowIds === null || targetFields?.includes(name) === true,
-  );
-  const hasHeader = headerChoice ?? beginsWithHeader(text, headerFields);
+  const hasHeader = headerChoice ?? guessHasHeader(text, props);
   const dataText = hasHeader ? dropFirstLine(text) : text;
   const firstLineCells = readFirstLineCells(text);
   const hasChoiceForEachColumn = chosenFields.length === firstLineCells.length;
@@ -134,6 +130,15 @@ function usePastedTable(props: Props) {
 
   const table: PastedTable = { text, dataText, firstLineCells, hasHeader, fieldNames };
   return { table, changeText, toggleHeader, assignField };
+}
+
+/** Over cells, a line is a header only if it names all of their columns. Any other name can be a value. */
+function guessHasHeader(text: string, { space, targetFields, targetRowIds }: Props): boolean {
+  const columns = listColumns(space);
+  if (targetRowIds === null || targetFields === null) return beginsWithHeader(text, columns);
+
+  const targetColumns = columns.filter(({ name }) => targetFields.includes(name));
+  return beginsWithHeader(text, targetColumns, targetColumns.length);
 }
 
 /**

@@ -111,7 +111,7 @@ export function Cell({ grid, row, field }: Props) {
         </p>
       )}
       {fixedReason !== null && (
-        <p class="cell-edge" role="status">
+        <p class="cell-edge reason" role="status">
           {fixedReason}
         </p>
       )}
