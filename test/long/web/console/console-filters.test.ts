@@ -176,7 +176,9 @@ test('beside an index of words, a large space is searched by the exact values of
   await page.getByLabel('Search').fill('late');
   await listed(page).toEqual(Array(10).fill('Late'));
   await page.getByLabel('Search').fill('c29999@');
-  await page.getByText('The search looks in title, and for the exact email or country.').waitFor();
+  await page
+    .getByText('The search looks in title for the beginnings of words, and for the exact email or country.')
+    .waitFor();
 
   const narrowed = await open('clients&size=10', { width: 375, colorScheme: 'dark', intercepts: true });
   await searchPastDeadline(narrowed, 'FR', '"country":');

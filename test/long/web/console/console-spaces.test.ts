@@ -55,7 +55,8 @@ test.each([1280, 375])('a department is created, assigned and filtered by (%s px
   expect(await page.getByText('was added').count()).toBe(0);
   await button(page, 'Edit Jane Smith');
   const department = page.locator('dialog [name=departmentId]');
-  await department.fill('Research');
+  // Several titles contain this text.
+  await department.fill('es');
   await department.press('Tab');
   await save(page);
   await page.locator('dialog #departmentId-problem', { hasText: 'Choose one from the list' }).waitFor();
