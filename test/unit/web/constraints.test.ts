@@ -10,11 +10,11 @@ import {
 } from '../../../web/console/state/allowed-values.js';
 import { findChildLists, listChildForms, parseFamily } from '../../../web/console/state/child-forms.js';
 import { assignErrorsToInputs, type RowFormState } from '../../../web/console/state/record-form.js';
+import { withSharedValuesOf } from '../../../web/console/state/shared-value-copies.js';
 import {
   buildSharedFilters,
   compareSharedValues,
   listSharedValues,
-  withSharedValuesOf,
 } from '../../../web/console/state/shared-values.js';
 import type { FieldDescription, SpaceDescription } from '../../../web/spaces.js';
 import { hotelSpaces } from '../../support/browser/hotels.js';

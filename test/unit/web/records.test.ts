@@ -14,7 +14,8 @@ import {
 } from '../../../web/console/graphql/records.js';
 import { buildFamilyQuery } from '../../../web/console/graphql/row-queries.js';
 import { findChildLists } from '../../../web/console/state/child-forms.js';
-import { buildInvalidInput, parseForm } from '../../../web/console/state/record-form.js';
+import { buildInvalidInput } from '../../../web/console/state/record-dialog.js';
+import { parseForm } from '../../../web/console/state/record-form.js';
 import { describeWithout, personSpace, schema } from './console-spaces.js';
 
 test('the operations of every space are valid for the schema', () => {

@@ -1,7 +1,8 @@
 import { camelCaseToWords, isSerialId, type SpaceDescription } from '../../spaces.js';
 import { type ApiRow, getCellValue } from '../graphql/records.js';
 import type { ChildList } from '../graphql/row-queries.js';
-import { type Edits, rebaseEdits } from './record-form.js';
+import { rebaseEdits } from './record-dialog.js';
+import type { Edits } from './record-form.js';
 import { formatFieldTitle, formatValue } from './values.js';
 import { planPutBack } from './versions.js';
 

@@ -2,6 +2,7 @@ import { camelCaseToWords, type FieldDescription, type SpaceDescription } from '
 import { getCellValue } from '../graphql/records.js';
 import type { ApiError } from '../graphql/response.js';
 import type { ChildList } from '../graphql/row-queries.js';
+import { buildRemovalInput, buildInvalidInput } from './record-dialog.js';
 import {
   type Edits,
   type RowFormState,
@@ -9,12 +10,10 @@ import {
   type ProblemLocation,
   assignErrorsToInputs,
   listSavedFields,
-  buildRemovalInput,
-  buildInvalidInput,
   parseForm,
 } from './record-form.js';
 import type { ChildChange, ChildChanges } from './child-changes.js';
-import { copySharedTexts } from './shared-values.js';
+import { copySharedTexts } from './shared-value-copies.js';
 import { parseInputText } from './values.js';
 
 /*

@@ -132,20 +132,6 @@ export function listFilterFields(
   return [...listDirectFields(space), ...listAncestorFields(space), ...relatedFields];
 }
 
-/** Returns the searchable text fields of related rows that the table shows in place of ids, such as `department.title`. */
-export function listRelatedLabelFields(
-  space: SpaceDescription,
-  readableSpaces: readonly SpaceDescription[],
-): readonly FilterField[] {
-  const labelPaths = space.fields.flatMap(({ relation }) => {
-    if (relation === null) return [];
-    return relation.labelFields.map((name) => `${relation.name}.${name}`);
-  });
-  return listFilterFields(space, readableSpaces).filter(
-    ({ path, field }) => labelPaths.includes(path) && field.operators.includes('contains'),
-  );
-}
-
 /** Creates a condition with the default operator for the type of the field, and no value yet. */
 export function newCondition({ path, field, operators: offered }: FilterField): AddressCondition {
   const findOffered = (wanted: string) => offered.find(({ name }) => name === wanted);

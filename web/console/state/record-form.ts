@@ -6,7 +6,6 @@
 import { isSerialId, type FieldDescription, type SpaceDescription } from '../../spaces.js';
 import { getCellValue, hasInvalidStoredValue, type ApiRow, type CellValue } from '../graphql/records.js';
 import type { ApiError } from '../graphql/response.js';
-import type { ConsoleAddress } from './address.js';
 import { isHiddenValue } from './denials.js';
 import { describeError, formatReasonAsSentence } from './messages.js';
 import { formatInputText, parseInputText, explainInvalidText } from './values.js';
@@ -67,31 +66,8 @@ function getInitialText(form: RowFormState, field: FieldDescription): string {
 export const getFormText = (form: RowFormState, field: FieldDescription): string =>
   form.edits[field.name]?.text ?? getInitialText(form, field);
 
-const getStoredValue = ({ row }: RowFormState, field: FieldDescription): CellValue =>
+export const getStoredValue = ({ row }: RowFormState, field: FieldDescription): CellValue =>
   row === null ? null : getCellValue(row, field);
-
-/** Returns the placeholder that says what leaving an input empty means. Null if the input needs a value. */
-export function describeEmptyInput({ row }: RowFormState, field: FieldDescription): string | null {
-  if (row !== null) {
-    if (isHiddenValue(row, field)) return 'hidden – leave empty to keep';
-    return field.isNullable ? 'optional' : null;
-  }
-
-  // Defaults apply only to a new row.
-  const defaultValue = field.default;
-  if (defaultValue === null || defaultValue === '') return field.isRequired ? null : 'optional';
-  if (typeof defaultValue === 'boolean') return `default: ${defaultValue ? 'Yes' : 'No'}`;
-  return `default: ${defaultValue}`;
-}
-
-/** Returns the initial texts of a new row: the values that the filter of the list requires, so that the row appears in that list. */
-export function getPrefilledTexts({ filter, match }: ConsoleAddress): ReadonlyMap<string, string> {
-  const isOrFilter = match === 'any' && filter.length > 1;
-  if (isOrFilter) return new Map();
-
-  const equalities = filter.filter(({ operator }) => operator === 'eq');
-  return new Map(equalities.map(({ path, text }) => [path, text]));
-}
 
 /** Returns the edits after the user has typed a text. A field that has its initial text again no longer counts as edited. */
 export function withEditedText(
@@ -105,21 +81,11 @@ export function withEditedText(
   return { ...otherEdits, [field.name]: { text, seen } };
 }
 
-/** Keeps the typed texts, but takes each `seen` from `form.row`. Used after a conflict, once the user has seen the current row. */
-export function rebaseEdits({ fields }: SpaceDescription, form: RowFormState): Edits {
-  const rebasedEdits: Record<string, Edit> = {};
-  for (const field of fields) {
-    const edit = form.edits[field.name];
-    if (edit !== undefined) rebasedEdits[field.name] = { ...edit, seen: getStoredValue(form, field) };
-  }
-  return rebasedEdits;
-}
-
 /** Converts a value for a GraphQL variable. The form holds JSON as a string, but the API takes it parsed. */
-const toVariable = (value: CellValue, { input }: FieldDescription): unknown =>
+export const toVariable = (value: CellValue, { input }: FieldDescription): unknown =>
   input === 'json' ? JSON.parse(String(value)) : value;
 
-interface ParsedForm {
+export interface ParsedForm {
   /** The input of the mutation. */
   readonly input: object;
   /** A message for each text that is not a value of its field's type. */
@@ -174,43 +140,15 @@ function parseField(
   return { value, problem: isEmpty ? 'Must have a value.' : explainInvalidText(field, text) };
 }
 
-/** Returns the input that removes a row only if the row still has all values that the user saw. */
-export function buildRemovalInput({ fields }: SpaceDescription, row: ApiRow): object {
-  const expected: Record<string, unknown> = {};
-  // A row from a draft lacks the fields that a release has added since.
-  for (const field of fields.filter(({ name }) => Object.hasOwn(row, name))) {
-    const seen = getCellValue(row, field);
-    if (canExpect(seen, { row, field })) expected[field.name] = toVariable(seen, field);
-  }
-  // The removal has no `expected` if the space has only key fields.
-  return Object.keys(expected).length === 0 ? { id: row.id } : { id: row.id, expected };
-}
-
 /** True if `seen` can be sent in `expected`: the user has the permission, and `seen` is an exact copy of the stored value. */
-function canExpect(seen: CellValue, { row, field }: { row: ApiRow; field: FieldDescription }): boolean {
+export function canExpect(
+  seen: CellValue,
+  { row, field }: { row: ApiRow; field: FieldDescription },
+): boolean {
   // Bytes that are not valid UTF-8 are read as U+FFFD, so such a string never equals the stored bytes.
   const hasLostBytes = String(seen).includes('\ufffd');
   const isMissing = seen === null && !field.isNullable;
   return field.can.expect && !isMissing && !hasLostBytes && !hasInvalidStoredValue(row, field);
-}
-
-/**
- * Returns an input that the gateway is certain to refuse. Sending it reveals the problems of the other fields, without the risk of a write.
- * The refusal is forced by giving an empty list to each field that already has a problem. A JSON field would accept a list, so the result
- * is null unless a field of another type has a problem.
- */
-export function buildInvalidInput(
-  { fields }: SpaceDescription,
-  { input, problems }: ParsedForm,
-): object | null {
-  const invalidFields = fields.filter(
-    (field) => Object.hasOwn(problems, field.name) && field.input !== 'json',
-  );
-  if (invalidFields.length === 0) return null;
-
-  const invalidInput: Record<string, unknown> = { ...input };
-  for (const { name } of invalidFields) invalidInput[name] = [];
-  return invalidInput;
 }
 
 /** A place of a form that can show a problem: an input, or a child as a whole. */

@@ -1,14 +1,8 @@
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
-import { getCellValue, type ApiRow } from '../graphql/records.js';
+import type { ApiRow } from '../graphql/records.js';
 import type { FilterVariable } from './conditions.js';
-import {
-  type Edits,
-  type RowFormState,
-  getFormText,
-  listEditableFields,
-  withEditedText,
-} from './record-form.js';
-import { formatInputText, parseInputText } from './values.js';
+import { type RowFormState, getFormText } from './record-form.js';
+import { parseInputText } from './values.js';
 
 /*
  * A reference with the constraint `same` must lead to a row that has the same values in some fields, such as the tenant. These are the
@@ -25,12 +19,12 @@ export interface SharedValue {
 }
 
 /** The form of a row, with the space of that row. */
-interface SpaceForm {
+export interface SpaceForm {
   readonly space: SpaceDescription;
   readonly form: RowFormState;
 }
 
-const findField = ({ fields }: SpaceDescription, fieldName: string): FieldDescription | undefined =>
+export const findField = ({ fields }: SpaceDescription, fieldName: string): FieldDescription | undefined =>
   fields.find(({ name }) => name === fieldName);
 
 /** Returns the names of the shared fields of a reference. Empty if the reference has no `same`. */
@@ -41,7 +35,7 @@ export function listSharedNames({ name, constraints = [] }: FieldDescription): r
 }
 
 /** Returns the value that saving the form would leave in a field. Null if that value is hidden, or has yet to be typed. */
-function findPresentValue(form: RowFormState, field: FieldDescription): SharedValue | null {
+export function findPresentValue(form: RowFormState, field: FieldDescription): SharedValue | null {
   const text = getFormText(form, field);
   const isStored = form.row !== null && !Object.hasOwn(form.edits, field.name);
   if (text.trim() !== '') return { field, text, isTyped: !isStored };
@@ -86,7 +80,10 @@ export function compareSharedValues(
 }
 
 /** Converts a text for the field of the same name in another space. Only one of the two may be a reference, as in `12 · Research`. */
-function convertText({ field, text }: Omit<SharedValue, 'isTyped'>, otherField: FieldDescription): string {
+export function convertText(
+  { field, text }: Omit<SharedValue, 'isTyped'>,
+  otherField: FieldDescription,
+): string {
   if (field.input === otherField.input) return text;
   return String(parseInputText(text, field) ?? text);
 }
@@ -110,39 +107,9 @@ export function buildSharedFilters(
   });
 }
 
-/** Returns the texts that a new row of `space` takes from the form of the row that `reference` leads to, by field name. */
-export function copySharedTexts(
-  referenced: SpaceForm,
-  { space, reference }: { space: SpaceDescription; reference: FieldDescription },
-): ReadonlyMap<string, string> {
-  const texts = new Map<string, string>();
-  for (const value of listSharedValues(referenced, reference)) {
-    const field = findField(space, value.field.name);
-    if (field !== undefined) texts.set(field.name, convertText(value, field));
-  }
-  return texts;
-}
-
 /** The row that the user has chosen for a reference. `space` is the referenced space. */
 export interface ChosenRow {
   readonly reference: FieldDescription;
   readonly space: SpaceDescription;
   readonly row: ApiRow;
-}
-
-/** Returns the edits of a new row in which the shared fields that had no value yet have those of the chosen row. */
-export function withSharedValuesOf({ space, form }: SpaceForm, chosen: ChosenRow): Edits {
-  if (form.row !== null) return form.edits;
-
-  const sharedNames = listSharedNames(chosen.reference);
-  let { edits } = form;
-  for (const field of listEditableFields(space, null)) {
-    const source = findField(chosen.space, field.name);
-    const isMissing = sharedNames.includes(field.name) && findPresentValue(form, field) === null;
-    if (!isMissing || source === undefined || getCellValue(chosen.row, source) === null) continue;
-
-    const text = convertText({ field: source, text: formatInputText(chosen.row, source) }, field);
-    edits = withEditedText({ ...form, edits }, { field, text });
-  }
-  return edits;
 }

@@ -63,27 +63,28 @@ const untilTexts = (page: Page, selector: string, texts: string) =>
 const untilColumn = (page: Page, field: string, texts: string) =>
   untilTexts(page, `.records[aria-busy=false] [data-field=${field}] .value`, texts);
 
-describe('a paste on a cell', () => {
-  async function paste(text: string, options?: VisitOptions): Promise<Page> {
-    const page = await open('employees', options);
-    await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
-    await page.evaluate(`navigator.clipboard.writeText(${JSON.stringify(text)})`);
-    await cell(page, 2, 'position').click();
-    await page.keyboard.press('Control+v');
-    return page;
-  }
-  async function confirm(page: Page, summary: string): Promise<void> {
-    await dialog(page).getByText(summary).waitFor();
-    await dialog(page).locator('button.primary').click();
-  }
+async function paste(text: string, options?: VisitOptions): Promise<Page> {
+  const page = await open('employees', options);
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  await page.evaluate(`navigator.clipboard.writeText(${JSON.stringify(text)})`);
+  await cell(page, 2, 'position').click();
+  await page.keyboard.press('Control+v');
+  return page;
+}
 
+async function confirmImport(page: Page, summary: string): Promise<void> {
+  await dialog(page).getByText(summary).waitFor();
+  await dialog(page).locator('button.primary').click();
+}
+
+describe('a paste on a cell', () => {
   test.each(['light', 'dark'] as const)(
     'takes the name of another column for a value (%s)',
     async (colorScheme) => {
       const page = await paste('Manager\nSeller\n', { colorScheme });
       await dialog(page).getByText('2 to update').waitFor();
       await savePicture(page, `paste-${colorScheme}`);
-      await confirm(page, '2 to update');
+      await confirmImport(page, '2 to update');
       await untilColumn(page, 'position', 'Clerk,Manager,Seller,Clerk,Clerk');
     },
   );
@@ -91,13 +92,13 @@ describe('a paste on a cell', () => {
   test('takes a line for values if only a part of it names the columns', async () => {
     const page = await paste('Position\tSales\nSeller\tSales\n');
     await dialog(page).getByRole('combobox', { name: 'Column 2: Sales' }).selectOption('Skip');
-    await confirm(page, '2 to update');
+    await confirmImport(page, '2 to update');
     await untilColumn(page, 'position', 'Clerk,Position,Seller,Clerk,Clerk');
   });
 
   test('skips the title of its own column', async () => {
     const page = await paste('Position\nSeller\n');
-    await confirm(page, '1 to update');
+    await confirmImport(page, '1 to update');
     await untilColumn(page, 'position', 'Clerk,Seller,Clerk,Clerk,Clerk');
   });
 
@@ -105,7 +106,7 @@ describe('a paste on a cell', () => {
     const page = await paste('Manager\tName\nSeller\tEngineering\n');
     await dialog(page).getByRole('combobox', { name: /^Rows/ }).selectOption({ index: 0 });
     await dialog(page).getByRole('combobox', { name: 'Column 2: Name' }).selectOption('Skip');
-    await confirm(page, '2 to update');
+    await confirmImport(page, '2 to update');
     await untilColumn(page, 'position', 'Clerk,Manager,Seller,Clerk,Clerk');
   });
 });

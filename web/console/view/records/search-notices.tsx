@@ -1,6 +1,6 @@
-import { camelCaseToWords, type FieldDescription } from '../../../spaces.js';
+import { camelCaseToWords, type FieldDescription, type SpaceDescription } from '../../../spaces.js';
 import { newList } from '../../state/address.js';
-import { listRelatedLabelFields } from '../../state/conditions.js';
+import { type FilterField, listFilterFields } from '../../state/conditions.js';
 import { listIndirectColumns } from '../../state/indirect-search.js';
 import { listSearchStrategies } from '../../state/search.js';
 import { formatFieldTitle } from '../../state/values.js';
@@ -84,6 +84,20 @@ export function SearchScopeNotice({ spaces, space, address, page }: PageNoticePr
         </Button>
       ))}
     </p>
+  );
+}
+
+/** Returns the searchable text fields of related rows that the table shows in place of ids, such as `department.title`. */
+function listRelatedLabelFields(
+  space: SpaceDescription,
+  readableSpaces: readonly SpaceDescription[],
+): readonly FilterField[] {
+  const labelPaths = space.fields.flatMap(({ relation }) => {
+    if (relation === null) return [];
+    return relation.labelFields.map((name) => `${relation.name}.${name}`);
+  });
+  return listFilterFields(space, readableSpaces).filter(
+    ({ path, field }) => labelPaths.includes(path) && field.operators.includes('contains'),
   );
 }
 

@@ -4,15 +4,16 @@ import type { ChildList } from '../../graphql/row-queries.js';
 import { explainFixedValue, listAllowedValues } from '../../state/allowed-values.js';
 import { isReadded } from '../../state/child-changes.js';
 import { getChildName, maxWrittenChildren, type PrefixedForm } from '../../state/child-forms.js';
+import { describeEmptyInput } from '../../state/record-dialog.js';
 import {
   type Edits,
   type FormProblems,
   listEditableFields,
-  describeEmptyInput,
   getFormText,
   withEditedText,
 } from '../../state/record-form.js';
-import { type ChosenRow, listSharedValues, withSharedValuesOf } from '../../state/shared-values.js';
+import { withSharedValuesOf } from '../../state/shared-value-copies.js';
+import { type ChosenRow, listSharedValues } from '../../state/shared-values.js';
 import { formatFieldTitle, formatValue } from '../../state/values.js';
 import { Button } from '../button.js';
 import { LabeledInput } from '../records/labeled-input.js';

@@ -10,7 +10,7 @@ import {
 import { isChildConflict } from '../../state/child-forms.js';
 import { describeDeletedChildren } from '../../state/family-saving.js';
 import { describeError } from '../../state/messages.js';
-import { rebaseEdits } from '../../state/record-form.js';
+import { rebaseEdits } from '../../state/record-dialog.js';
 import { formatFieldTitle, formatValue } from '../../state/values.js';
 import { Button } from '../button.js';
 import type { RowDialogProps } from '../dialog.js';

@@ -6,8 +6,9 @@ import type { ApiRow } from '../../graphql/records.js';
 import type { ConsoleAddress } from '../../state/address.js';
 import { listAllowedValues } from '../../state/allowed-values.js';
 import { findConditionProblem, listFilterFields } from '../../state/conditions.js';
-import { getPrefilledTexts } from '../../state/record-form.js';
-import { copySharedTexts, listSharedNames } from '../../state/shared-values.js';
+import { getPrefilledTexts } from '../../state/record-dialog.js';
+import { copySharedTexts } from '../../state/shared-value-copies.js';
+import { listSharedNames } from '../../state/shared-values.js';
 import { parseInputText } from '../../state/values.js';
 
 type Texts = ReadonlyMap<string, string>;
