@@ -1,4 +1,5 @@
 import { createClient } from 'graphql-ws';
+import { isGatewayResponding } from '../../page-headers.js';
 import { buildAuthorizationHeader, isTokenRejection } from '../../socket-client.js';
 import { fetchWithToken, obtainToken, reportRefusal } from '../../token-renewal.js';
 import type { SubscriptionPayload } from '../graphql/operations.js';
@@ -36,6 +37,9 @@ export async function runSubscription<Result>(
   const openSocket = (signal: AbortSignal) => subscribeOverSocket<Result>(subscription, signal);
   const endReason = await forwardResults(openSocket, listener, firstResultMs);
   if (endReason !== 'silent' || document.hidden || listener.signal.aborted) return endReason;
+
+  // The client of event streams is loaded on demand. While the gateway is down that load would fail, and browsers remember the failure.
+  if (!(await isGatewayResponding())) return endReason;
 
   const openEventStream = (signal: AbortSignal) => subscribeOverEventStream<Result>(subscription, signal);
   return forwardResults(openEventStream, listener, listener.silenceLimitMs);

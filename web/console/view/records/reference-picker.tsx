@@ -35,6 +35,7 @@ export function ReferencePicker({
   const lookup = { field, space, text: value, sharedValues };
   const picker = usePickerState(lookup, { onInput, isOffered });
   const { isOpen, result, activeIndex } = picker;
+  const hasFailed = isOpen && result === 'failed';
 
   // The error message for an ambiguous text tells the user to choose from the list, so the list must be open.
   const isInvalid = attributes['aria-invalid'];
@@ -62,10 +63,11 @@ export function ReferencePicker({
         onKeyDown={(event) => handlePickerKey(event, picker)}
         onInput={({ currentTarget }) => picker.typeText(currentTarget.value)}
       />
-      <span class="chosen-row" aria-live="polite">
-        {describeMatchedRow(lookup, result)}
+      <span class={hasFailed ? 'chosen-row failed' : 'chosen-row'} aria-live="polite">
+        {hasFailed ? 'The search has failed.' : describeMatchedRow(lookup, result)}
       </span>
-      {isOpen && result !== 'pending' && (
+      {/* The list is loaded on demand, which could fail for good after a failed search. */}
+      {isOpen && result !== 'pending' && result !== 'failed' && (
         <SuggestionList
           id={listId}
           anchor={input.current}
@@ -73,7 +75,6 @@ export function ReferencePicker({
           suggestions={picker.suggestions}
           activeIndex={activeIndex}
           foundCount={listSuggestions(result).length}
-          hasFailed={result === 'failed'}
           onChoose={picker.choose}
         />
       )}

@@ -15,7 +15,6 @@ interface Props {
   readonly activeIndex: number;
   /** The number of rows that were found, including those that are not offered. */
   readonly foundCount: number;
-  readonly hasFailed: boolean;
   readonly onChoose: (row: ApiRow) => void;
 }
 
@@ -27,7 +26,6 @@ export function SuggestionList({
   suggestions,
   activeIndex,
   foundCount,
-  hasFailed,
   onChoose,
 }: Props) {
   const { space, text } = lookup;
@@ -50,8 +48,7 @@ export function SuggestionList({
           </div>
         ))}
       </div>
-      {hasFailed && <p>The search has failed.</p>}
-      {!hasFailed && foundCount === 0 && <p>{describeEmptyResult(lookup)}</p>}
+      {foundCount === 0 && <p>{describeEmptyResult(lookup)}</p>}
       {foundCount > 0 && suggestions.length === 0 && (
         <p>The rows found are already here, or cannot be chosen.</p>
       )}
