@@ -10,12 +10,9 @@ import {
 } from '../../../web/console/state/allowed-values.js';
 import { findChildLists, listChildForms, parseFamily } from '../../../web/console/state/child-forms.js';
 import { assignErrorsToInputs, type RowFormState } from '../../../web/console/state/record-form.js';
-import { withSharedValuesOf } from '../../../web/console/state/shared-value-copies.js';
-import {
-  buildSharedFilters,
-  compareSharedValues,
-  listSharedValues,
-} from '../../../web/console/state/shared-values.js';
+import { withSharedValuesOf } from '../../../web/console/state/shared-value-dialogs.js';
+import { compareSharedValues } from '../../../web/console/state/shared-value-dialogs.js';
+import { buildSharedFilters, listSharedValues } from '../../../web/console/state/shared-values.js';
 import type { FieldDescription, SpaceDescription } from '../../../web/spaces.js';
 import { hotelSpaces } from '../../support/browser/hotels.js';
 import { declare } from '../../support/spaces.js';

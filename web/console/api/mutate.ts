@@ -44,31 +44,6 @@ export async function mutate<Payload>(
   }
 }
 
-/**
- * Sends an input that is known to be invalid, to learn all of its problems. Resolves to the validation error of the gateway, or to null
- * after any other outcome.
- */
-export async function fetchInputError({
-  operation,
-  input,
-  laterInputs,
-}: MutationRequest<unknown>): Promise<ApiError | null> {
-  try {
-    await queryGateway(operation, { input, ...laterInputs });
-    return null;
-  } catch (error) {
-    const isValidationError = error instanceof ApiError && error.code === 'BAD_USER_INPUT';
-    return isValidationError ? error : null;
-  }
-}
-
-/**
- * True if the error proves that the mutation was not applied. A denial of access says nothing about an earlier attempt with the same
- * idempotency key, and an internal error can occur after the write.
- */
-export const isDefiniteRefusal = ({ retryable, code }: ApiError): boolean =>
-  !retryable && !['UNAUTHENTICATED', 'FORBIDDEN', 'INTERNAL_SERVER_ERROR'].includes(code);
-
 /** Returns a key with 128 random bits. `crypto.randomUUID` is missing on pages loaded over plain HTTP from another host. */
 export function newIdempotencyKey(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(16));

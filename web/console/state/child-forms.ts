@@ -13,7 +13,7 @@ import {
   parseForm,
 } from './record-form.js';
 import type { ChildChange, ChildChanges } from './child-changes.js';
-import { copySharedTexts } from './shared-value-copies.js';
+import { copySharedTexts } from './shared-value-dialogs.js';
 import { parseInputText } from './values.js';
 
 /*

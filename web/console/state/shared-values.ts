@@ -62,23 +62,6 @@ export function listSharedValues(
   });
 }
 
-/** Compares the shared values of stored rows. If the rows differ in a shared field, no referenced row fits all of them. */
-export function compareSharedValues(
-  space: SpaceDescription,
-  { rows, reference }: { rows: readonly ApiRow[]; reference: FieldDescription },
-): { readonly common: readonly SharedValue[]; readonly differing: readonly FieldDescription[] } {
-  const values = rows.flatMap((row) => listSharedValues({ space, form: { row, edits: {} } }, reference));
-  const common: SharedValue[] = [];
-  const differing: FieldDescription[] = [];
-  for (const name of listSharedNames(reference)) {
-    const [first, ...others] = values.filter(({ field }) => field.name === name);
-    if (first === undefined) continue;
-    if (others.every(({ text }) => text === first.text)) common.push(first);
-    else differing.push(first.field);
-  }
-  return { common, differing };
-}
-
 /** Converts a text for the field of the same name in another space. Only one of the two may be a reference, as in `12 · Research`. */
 export function convertText(
   { field, text }: Omit<SharedValue, 'isTyped'>,

@@ -54,25 +54,8 @@ function rewordReason(
   return `must have the same ${sharedTitles} as this ${camelCaseToWords(space.one)}`;
 }
 
-/** Rewords the message of an import, which has no name of a constraint, but ends with the gateway's reason. */
-export function rewordImportViolation(message: string, space: SpaceDescription): string {
-  const replaceEnd = (end: string, newEnd: string) => message.slice(0, -end.length) + newEnd;
-
-  for (const constraint of space.fields.flatMap(({ constraints = [] }) => constraints)) {
-    if (constraint.kind === 'check') {
-      const end = `condition ${constraint.condition}`;
-      if (message.endsWith(end))
-        return replaceEnd(end, `condition: ${rewordCondition(constraint.condition, space)}`);
-    } else if (constraint.kind === 'same') {
-      const end = `same ${constraint.sharedFields.join(' and ')}`;
-      if (message.endsWith(end)) return replaceEnd(end, `same ${listTitles(constraint.sharedFields, space)}`);
-    }
-  }
-  return message;
-}
-
 /** Returns the titles of fields for the middle of a sentence, such as `organization and region`. */
-function listTitles(fieldNames: readonly string[], { fields }: SpaceDescription): string {
+export function listTitles(fieldNames: readonly string[], { fields }: SpaceDescription): string {
   const titles = fieldNames.map((fieldName) => {
     // The space of a new child lacks the reference to the parent.
     const field = fields.find(({ name }) => name === fieldName);
@@ -103,7 +86,7 @@ const dateOperatorWords = new Map([
 const tokenPattern = /"(?:[^"\\]|\\.)*"|\w+|[!<>]?=|[<>]/g;
 
 /** Turns `endsOn > startsOn` into `Ends on is after Starts on`. */
-function rewordCondition(condition: string, { fields }: SpaceDescription): string {
+export function rewordCondition(condition: string, { fields }: SpaceDescription): string {
   // The field that was named last, to which the following operator and values belong.
   let subject: FieldDescription | undefined;
 

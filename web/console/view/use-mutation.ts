@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
-import { isDefiniteRefusal, mutate, newIdempotencyKey } from '../api/mutate.js';
+import { isDefiniteRefusal } from '../api/refusals.js';
+import { mutate, newIdempotencyKey } from '../api/mutate.js';
 import type { MutationRequest } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
 import { readDraft, writeDraft } from './drafts.js';

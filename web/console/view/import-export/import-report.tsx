@@ -9,7 +9,7 @@ import type {
 import type { SpaceDescription } from '../../../spaces.js';
 import { formatCount } from '../../state/format.js';
 import { formatFieldTitle } from '../../state/values.js';
-import { rewordImportViolation } from '../../state/violations.js';
+import { rewordImportViolation } from '../../state/import-violations.js';
 import { rewordAdvice } from './dialog-wording.js';
 
 const phaseLabels = { read: 'Reading', check: 'Checking', write: 'Importing' };

@@ -12,7 +12,7 @@ import {
   getFormText,
   withEditedText,
 } from '../../state/record-form.js';
-import { withSharedValuesOf } from '../../state/shared-value-copies.js';
+import { withSharedValuesOf } from '../../state/shared-value-dialogs.js';
 import { type ChosenRow, listSharedValues } from '../../state/shared-values.js';
 import { formatFieldTitle, formatValue } from '../../state/values.js';
 import { Button } from '../button.js';

@@ -7,7 +7,7 @@ import type { ConsoleAddress } from '../../state/address.js';
 import { listAllowedValues } from '../../state/allowed-values.js';
 import { findConditionProblem, listFilterFields } from '../../state/conditions.js';
 import { getPrefilledTexts } from '../../state/record-dialog.js';
-import { copySharedTexts } from '../../state/shared-value-copies.js';
+import { copySharedTexts } from '../../state/shared-value-dialogs.js';
 import { listSharedNames } from '../../state/shared-values.js';
 import { parseInputText } from '../../state/values.js';
 

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { SpaceDescription } from '../../../spaces.js';
 import { getKnownSpaces } from '../../api/known-spaces.js';
-import { fetchInputError } from '../../api/mutate.js';
+import { fetchInputError } from '../../api/refusals.js';
 import type { ApiRow, MutationRequest, WritePayload } from '../../graphql/records.js';
 import type { ConsoleAddress } from '../../state/address.js';
 import type { ChildChanges } from '../../state/child-changes.js';

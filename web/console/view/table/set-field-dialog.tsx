@@ -8,7 +8,7 @@ import { listAllowedValues } from '../../state/allowed-values.js';
 import { describeError } from '../../state/messages.js';
 import { findFieldByName } from '../../state/outdated-address.js';
 import { parseForm } from '../../state/record-form.js';
-import { compareSharedValues } from '../../state/shared-values.js';
+import { compareSharedValues } from '../../state/shared-value-dialogs.js';
 import { formatFieldTitle, formatValue, formatRowName } from '../../state/values.js';
 import { explainViolation } from '../../state/violations.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';

@@ -1,5 +1,5 @@
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
-import { getCellValue } from '../graphql/records.js';
+import { type ApiRow, getCellValue } from '../graphql/records.js';
 import { type Edits, listEditableFields, withEditedText } from './record-form.js';
 import {
   type ChosenRow,
@@ -8,11 +8,29 @@ import {
   findPresentValue,
   listSharedNames,
   listSharedValues,
+  type SharedValue,
   type SpaceForm,
 } from './shared-values.js';
 import { formatInputText } from './values.js';
 
-/* Fills the form of a new row with the values that it must share with a referenced row (shared-values.ts). */
+/* What dialogs do with shared values (shared-values.ts): they compare those of several rows, and copy them into a new row. */
+
+/** Compares the shared values of stored rows. If the rows differ in a shared field, no referenced row fits all of them. */
+export function compareSharedValues(
+  space: SpaceDescription,
+  { rows, reference }: { rows: readonly ApiRow[]; reference: FieldDescription },
+): { readonly common: readonly SharedValue[]; readonly differing: readonly FieldDescription[] } {
+  const values = rows.flatMap((row) => listSharedValues({ space, form: { row, edits: {} } }, reference));
+  const common: SharedValue[] = [];
+  const differing: FieldDescription[] = [];
+  for (const name of listSharedNames(reference)) {
+    const [first, ...others] = values.filter(({ field }) => field.name === name);
+    if (first === undefined) continue;
+    if (others.every(({ text }) => text === first.text)) common.push(first);
+    else differing.push(first.field);
+  }
+  return { common, differing };
+}
 
 /** Returns the texts that a new row of `space` takes from the form of the row that `reference` leads to, by field name. */
 export function copySharedTexts(
