@@ -115,7 +115,7 @@ function Contention({ turnWaitMs, conflictsBySpace }: NonNullable<OperationCost[
   const conflictTexts = conflicts.map(([space, count]) => `${space} (${formatCount(count)})`);
   return (
     <p class="muted">
-      Waited for busy rows: {formatLag(turnWaitMs / 1_000)}
+      All calls together waited for busy rows: {formatLag(turnWaitMs / 1_000)}
       {conflicts.length > 0 && `; run again after changes of: ${conflictTexts.join(', ')}`}
     </p>
   );
