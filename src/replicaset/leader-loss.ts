@@ -71,6 +71,14 @@ export function createLeaderProgress(
   };
 }
 
+/** Returns the progress with the silence that a late or missing answer of the leader shows; otherwise the same object. */
+export function noteSilence(progress: LeaderProgress, observation: Observation, now: number): LeaderProgress {
+  const hasTimedOut = observation.kind === 'unreachable' && observation.isDisconnected !== true;
+  const wasSilent = hasTimedOut || (observation.waitedMs ?? 0) >= failingAfterMs;
+  if (observation.node !== progress.leader || !wasSilent) return progress;
+  return { ...progress, silence: { since: progress.answeredAt, until: now } };
+}
+
 /** Returns the progress after an observation of any node. */
 export function reduceLeaderProgress(
   progress: LeaderProgress,
@@ -80,9 +88,7 @@ export function reduceLeaderProgress(
   if (observation.node !== progress.leader) return progress;
 
   const { waitedMs = 0 } = observation;
-  const hasTimedOut = observation.kind === 'unreachable' && observation.isDisconnected !== true;
-  const wasSilent = hasTimedOut || waitedMs >= failingAfterMs;
-  const silence = wasSilent ? { since: progress.answeredAt, until: now } : progress.silence;
+  const { silence } = noteSilence(progress, observation, now);
 
   const status = observation.kind === 'answered' ? observation.status : null;
   const stalledMs = status?.stalledMs ?? 0;

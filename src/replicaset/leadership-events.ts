@@ -18,6 +18,7 @@ import {
   findResignationReason,
   type LeaderLoss,
   type LeaderProgress,
+  noteSilence,
   reduceLeaderProgress,
   reviewCause,
 } from './leader-loss.js';
@@ -75,6 +76,20 @@ export function reduceLeadershipPhase(current: LeadershipPhase, transition: View
   const { next, events } = announceLeader({ phase: 'lost', progress, loss }, transition);
   const isCompleteHandover = after.leader !== null && isPlannedCause(loss.cause);
   return { next, events: isCompleteHandover ? events : [createLossEvent(loss, after), ...events] };
+}
+
+/**
+ * Returns the phase after a stale observation, or the same object. A leader that wakes from a freeze can refuse a write before it answers
+ * the poll. That answer is then stale, but its delay is the only sign of the freeze.
+ */
+export function noteStaleObservation(
+  current: LeadershipPhase,
+  observation: Observation,
+  now: number,
+): LeadershipPhase {
+  if (current.phase !== 'explaining') return current;
+  const progress = noteSilence(current.progress, observation, now);
+  return progress === current.progress ? current : { ...current, progress };
 }
 
 /** Ends a phase without a leader, if the view has one. */

@@ -29,7 +29,12 @@ import {
   type ElectionMemory,
   type Leadership,
 } from './leadership.js';
-import { hasLeaderChanged, type LeadershipPhase, reduceLeadershipPhase } from './leadership-events.js';
+import {
+  hasLeaderChanged,
+  type LeadershipPhase,
+  noteStaleObservation,
+  reduceLeadershipPhase,
+} from './leadership-events.js';
 import type { Observation, ObservationTime } from './observation.js';
 import { addBoots, isReplaced, type KnownBoots } from './replacement.js';
 import type { LeadershipEvent, ReplicaSetMember, NodeView, ReplicaSetView } from './view.js';
@@ -54,7 +59,7 @@ export interface ReplicaSetState {
   readonly sequence: number;
 }
 
-/** The result of one step. `state` is the unchanged input if the observation was dropped. */
+/** The result of one step. `state` is the unchanged input if the observation has told nothing. */
 export interface ReplicaSetReduction {
   readonly state: ReplicaSetState;
   readonly events: readonly LeadershipEvent[];
@@ -130,7 +135,14 @@ export function reduceReplicaSet(
   const oldNode = state.view.nodes.find((node) => node.name === observation.node);
   const lastObservedRevision = state.revisionByNode.get(observation.node) ?? 0;
   const isStale = observation.asOf < lastObservedRevision;
-  if (oldNode === undefined || isStale) return { state, events: [] };
+  if (oldNode === undefined) return { state, events: [] };
+  if (isStale) {
+    const leadershipPhase = noteStaleObservation(state.leadershipPhase, observation, moment.now);
+    return {
+      state: leadershipPhase === state.leadershipPhase ? state : { ...state, leadershipPhase },
+      events: [],
+    };
+  }
 
   const newNode = reduceNode(oldNode, observation, moment);
   if (newNode === null) return { state, events: [] };

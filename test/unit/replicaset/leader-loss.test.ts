@@ -16,7 +16,8 @@ function tell(news: readonly News[]): string[] {
       continue;
     }
     const [word, { waitedMs = 0, ...status }] = item;
-    const observation = { ...parseNews(word, play.state.revision), waitedMs };
+    const asOf = word.startsWith('~') ? 0 : play.state.revision;
+    const observation = { ...parseNews(word.replace('~', ''), asOf), waitedMs };
     play.step('+0');
     if (observation.kind !== 'answered') play.observe(observation);
     else play.observe({ ...observation, status: { ...observation.status, ...status } });
@@ -57,6 +58,11 @@ test.each<[string, readonly News[], readonly string[]]>([
     'a frozen leader that answers once more before it is deposed was silent',
     ['+800', ['1:L5', { waitedMs: 900 }], '1:F6>0', '2:L6'],
     ['LOST t5 silent', 'ELECTED t6 silent 1200'],
+  ],
+  [
+    'a frozen leader that refuses a write before it answers its poll was silent',
+    ['+700 1:R', ['~1:L5ro', { waitedMs: 800 }], '1:L5'],
+    ['LOST t5 silent', 'ELECTED t5 silent 1000'],
   ],
   [
     'a silence from which the leader has recovered does not count',

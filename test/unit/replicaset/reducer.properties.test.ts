@@ -123,7 +123,7 @@ describe('the reducer, with any observations', () => {
       for (const word of words) play.step(word);
       const before = play.state;
       const heard = [...before.revisionByNode.keys()];
-      for (const node of heard) play.step(`~${node}:L${term} ~${node}:X ~${node}:R`);
+      for (const node of heard) play.step(`~${node}:L${term} ~${node}:D ~${node}:R`);
       expect(play.state).toBe(before);
     });
     fc.assert(property, { numRuns: 300 });

@@ -16,20 +16,20 @@ export interface ExplainedFault {
 /** The default of POLL_INTERVAL_MS. */
 const pollIntervalMs = 100;
 const toleratedShare = 0.2;
-/** A leader that answers again after a shorter freeze can be deposed for the heartbeats that it has missed. */
-const minSilentMs = 750;
+/** A leader can outlast a shorter freeze or partition, so an election after it can have another cause. */
+const minDeposingMs = 750;
 
 /** Returns the causes that fit a fault; null if the fault alone deposes no leader. */
 function listFittingCauses({ kind, victim, link, durationMs }: PlannedFault): readonly CauseValue[] | null {
   const cutsLeaderOff = link !== null && link.includes('leader') && link.includes('peers');
   // On a busy machine, a leader can also be late with its answers to the gateway.
-  if (cutsLeaderOff && kind !== 'delay') return ['QUORUM_LOST', 'SILENT'];
+  if (cutsLeaderOff && kind !== 'delay' && durationMs >= minDeposingMs) return ['QUORUM_LOST', 'SILENT'];
   if (kind === 'killall') return ['DIED', 'QUORUM_LOST'];
   if (victim !== 'leader') return null;
 
   if (kind === 'kill') return ['DIED'];
   if (kind === 'stop') return ['SHUT_DOWN'];
-  if (kind === 'freeze') return durationMs < minSilentMs ? ['SILENT', 'QUORUM_LOST'] : ['SILENT'];
+  if (kind === 'freeze' && durationMs >= minDeposingMs) return ['SILENT'];
   return null;
 }
 
