@@ -6,8 +6,10 @@ import { SubscriptionRecorder } from '../../../../tools/chaos/clients/subscripti
 import { GraphQLClient } from '../../../../tools/testkit/graphql-client.js';
 import { type Adjust, sectionOf } from '../../../../tools/testkit/private-config.js';
 import { repeatUntilAborted } from '../../../../tools/testkit/repeat-until-aborted.js';
+import { delayLogWrites, hungDiskMs } from '../../../../tools/testkit/sickness.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
+import { needs } from '../../../support/needs.js';
 import { GatewayProcess } from '../../../support/processes/gateway-process.js';
 import { waitForLinks } from '../../../support/replication.js';
 
@@ -138,12 +140,18 @@ test('a transfer is no failure, also for a gateway that has not ordered it', () 
 test('a leader that is stopped was shut down', () =>
   expectReport('SHUT_DOWN', (leader) => cluster().kill(leader, 'SIGTERM')));
 
-test('a leader that is killed after a refused transfer has died', () =>
-  expectReport('DIED', async (leader) => {
-    const [target = ''] = listFollowers(leader);
-    await cluster().freeze(target);
-    expect(await transferTo(target)).toMatchObject({ code: 'TRANSFER_REFUSED' });
-    cluster().thaw(target);
-    await waitForLinks(cluster());
-    await cluster().kill(leader);
-  }));
+test('a leader that is killed after a refused transfer has died', async () => {
+  const [target = ''] = listFollowers(await cluster().waitForLeader());
+  await cluster().freeze(target);
+  expect(await transferTo(target)).toMatchObject({ code: 'TRANSFER_REFUSED' });
+  cluster().thaw(target);
+  await waitForLinks(cluster());
+  await expectReport('DIED', (leader) => cluster().kill(leader));
+});
+
+test('a leader with a hung disk has resigned, and the wait for the disk counts', needs('Tarantool 3'), () =>
+  expectReport('RESIGNED', async (leader) => {
+    const cure = await delayLogWrites(cluster().process(leader).pid, hungDiskMs);
+    await cluster().waitForLeader({ not: leader }).finally(cure);
+  }),
+);
