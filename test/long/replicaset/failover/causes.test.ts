@@ -152,6 +152,10 @@ test('a leader that is killed after a refused transfer has died', async () => {
 test('a leader with a hung disk has resigned, and the wait for the disk counts', needs('Tarantool 3'), () =>
   expectReport('RESIGNED', async (leader) => {
     const cure = await delayLogWrites(cluster().process(leader).pid, hungDiskMs);
-    await cluster().waitForLeader({ not: leader }).finally(cure);
+    try {
+      await cluster().waitForLeader({ not: leader });
+    } finally {
+      await cure();
+    }
   }),
 );
