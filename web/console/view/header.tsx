@@ -83,7 +83,7 @@ export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations 
           ) : (
             <p class="muted">{describeClusterDetails(live)}</p>
           )}
-          {live.link !== 'lost' && <LastFailover live={live} />}
+          {live.link !== 'lost' && live.writeOutage === null && <LastFailover live={live} />}
           {live.link === 'live' && <HealthLabels topologies={live.snapshot?.topologies ?? []} />}
         </div>
       )}

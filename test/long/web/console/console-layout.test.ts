@@ -129,6 +129,7 @@ describe.each([390, 768, 1280])('at %i px, nothing moves or is covered', (width)
     loseQuorum(gateway);
     await page.getByText('No leader: quorum lost').waitFor();
     await page.getByTestId('write-outage').getByText('Writes cannot happen now').waitFor();
+    expect(await page.getByTestId('failover').count()).toBe(0);
     await expectSteadyAfter('the loss of the quorum');
 
     await gateway.stop();
