@@ -203,6 +203,25 @@ const change = (count: number) => `
       end)
     end`;
 
+async function expectFailedQuery(changeCount: number): Promise<void> {
+  await lua(`
+    local queries = require('records.read.queries')
+    local parse = queries.parse
+    queries.parse = function(kind, request, ...)
+      if request.after ~= nil then
+        queries.parse = parse
+        box.session.su('admin', function() ${change(changeCount)} end)
+      end
+      return parse(kind, request, ...)
+    end`);
+
+  const { errors } = await post(`{ items ${sum} }`);
+
+  expect(errors).toMatchObject([{ extensions: { code: 'LIMIT_EXCEEDED', limit: 'changedBytes' } }]);
+}
+
+const isFreed = async () => Number(await lua('return box.slab.info().items_used')) < 32 * 2 ** 20;
+
 describe('the memory for changed rows', () => {
   test('serves a read just below its limit, and fails only the largest read above it', async () => {
     onTestFinished(async () => void (await lua('box.space.items:delete(1)')));
@@ -218,28 +237,9 @@ describe('the memory for changed rows', () => {
     expect(outcomes).toEqual({ below: true, older: 'changedBytes', newer: true });
   });
 
-  async function expectFailedQuery(changeCount: number): Promise<void> {
-    await lua(`
-      local queries = require('records.read.queries')
-      local parse = queries.parse
-      queries.parse = function(kind, request, ...)
-        if request.after ~= nil then
-          queries.parse = parse
-          box.session.su('admin', function() ${change(changeCount)} end)
-        end
-        return parse(kind, request, ...)
-      end`);
-
-    const { errors } = await post(`{ items ${sum} }`);
-
-    expect(errors).toMatchObject([{ extensions: { code: 'LIMIT_EXCEEDED', limit: 'changedBytes' } }]);
-  }
-
   // Few changes follow the end of the moment. They bypass the change log, whose sweeper would free what the triggers have seen of them.
   test('is freed after a query has failed', async () => {
     await expectFailedQuery(135);
-
-    const isFreed = async () => Number(await lua('return box.slab.info().items_used')) < 32 * 2 ** 20;
     await waitFor('the former rows are freed', isFreed, patience);
   });
 
