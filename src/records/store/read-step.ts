@@ -7,6 +7,7 @@ import {
   type NodeListRequest,
   type NodePageRequest,
 } from '../protocol/reads.js';
+import { isBudgeted, type ReadMode } from '../query/read-mode.js';
 import type { ExaminedRowsTally, MissingIndex, NodeMoment, Read } from '../query/read.js';
 
 /**
@@ -68,7 +69,7 @@ type Editable<T> = { -readonly [Key in keyof T]: T[Key] };
 
 export function buildPageStepRequest(read: Read<'page'>, step: ReadStep): NodePageRequest {
   const request: Editable<NodePageRequest> = buildPageRequest(read);
-  applyStep(request, step);
+  applyStep(request, step, read.mode);
   if (step.limit !== undefined) request.limit = step.limit;
   if (step.merge !== undefined) request.merge = step.merge;
   // The first step has already skipped the rows of the offset.
@@ -78,13 +79,13 @@ export function buildPageStepRequest(read: Read<'page'>, step: ReadStep): NodePa
 
 export function buildCountStepRequest(read: Read<'count' | 'groups'>, step: ReadStep): CountRequest {
   const request = buildCountRequest(read);
-  applyStep(request, step);
+  applyStep(request, step, read.mode);
   return request;
 }
 
-function applyStep(request: Editable<NodeListRequest>, step: ReadStep): void {
+function applyStep(request: Editable<NodeListRequest>, step: ReadStep, mode: ReadMode): void {
   // The budget is the number of rows that the node may still examine for this read.
-  if (step.omitsBudget) delete request.budget;
+  if (step.omitsBudget || !isBudgeted(mode)) delete request.budget;
   if (request.budget !== undefined) request.budget = Math.max(0, request.budget - (step.examined ?? 0));
   if (step.after !== undefined) request.after = step.after;
   if (step.moment !== undefined) request.moment = step.moment.token;

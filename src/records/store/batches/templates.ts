@@ -66,7 +66,6 @@ function buildListRequest(read: Read<'page' | 'count' | 'groups'>, step: ReadSte
   if (step.merge !== undefined) request['kind'] = 'merge';
   request['filter'] = findParent(read)?.sharedFilter ?? read.filter;
   if (read.kind === 'page' && read.omitsPosition === true) request['omits_positions'] = true;
-  if ('budget' in request && !isBudgeted(read.mode)) delete request['budget'];
   return request;
 }
 

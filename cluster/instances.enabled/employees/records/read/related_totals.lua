@@ -146,7 +146,7 @@ end
 
 ---@param state TotalState
 local function is_scan_due(state)
-    -- A seek costs the same for a list of any length, so only the seeks of most lists, or seeks that pass many rows, cost as much as a scan.
+    -- A seek costs the same for a list of any length. Only the seeks of most lists, or seeks that pass many rows, cost as much as a scan.
     local is_early = state.expects_many and state.plan.method ~= 'seek'
     local rows_per_step = is_early and EARLY_SCANNED_ROWS_PER_STEP or SCANNED_ROWS_PER_STEP
     return state.lookup_steps >= math.max(MIN_STEPS_BEFORE_SCAN, state.scannable_row_count / rows_per_step)
