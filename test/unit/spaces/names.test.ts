@@ -76,6 +76,7 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
     'TopologySnapshot',
     'ArchiveStatus',
     'LeaderResignation',
+    'LeadershipChangeCause',
     'NodeDelays',
     'NodeHealth',
     'NodeSickness',
