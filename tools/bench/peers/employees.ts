@@ -58,8 +58,11 @@ export class Employees {
     return new Employees(connection, socket);
   }
 
+  /** The rows that exist; calls again for the ids that a node has not reached in time. */
   async get(ids: readonly number[]): Promise<readonly Row[]> {
-    return (await this.#read<Row | null>({ kind: 'rows', space, ids })).results.filter((row) => row !== null);
+    const { results } = await this.#read<Row | null>({ kind: 'rows', space, ids });
+    const rows = results.filter((row) => row !== null);
+    return results.length === ids.length ? rows : [...rows, ...(await this.get(ids.slice(results.length)))];
   }
 
   /** The first rows after `after`, by id; calls again if a node returns fewer. */
@@ -74,7 +77,8 @@ export class Employees {
       after,
     };
     const { results, scanned_to: scannedTo = null } = await this.#read<readonly Row[]>(scan);
-    const [rows = []] = results;
+    const [rows] = results;
+    if (rows === undefined) return this.page(limit, after);
     if (scannedTo === null || rows.length >= limit) return rows;
     return [...rows, ...(await this.page(limit - rows.length, scannedTo))];
   }
