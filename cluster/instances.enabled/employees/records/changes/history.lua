@@ -99,7 +99,7 @@ local function has_row(entry, position)
 end
 
 -- Returns a function that returns the primary key of the row at a position of an entry, as a comparable string. It decodes only the key,
--- which is several times as fast as decoding the row.
+-- because decoding whole rows would take most of the time of a search.
 local function build_key_reader(space, position)
     local field_paths = {}
     for _, field in ipairs(space.key) do
