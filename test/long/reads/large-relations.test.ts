@@ -30,7 +30,14 @@ beforeAll(async () => {
     rawset(_G, 'lookup_count', 0)
     local relations = require('records.read.relations')
     local has_match = relations.has_match
-    relations.has_match = function(...) lookup_count = lookup_count + 1 return has_match(...) end`);
+    local clock = require('clock')
+    -- Lookups as slow as on a weak machine, on which a call would stop before they have paid for a scan.
+    relations.has_match = function(...)
+      lookup_count = lookup_count + 1
+      local ends_at = clock.thread() + 10e-6
+      while clock.thread() < ends_at do end
+      return has_match(...)
+    end`);
 });
 
 test.each([

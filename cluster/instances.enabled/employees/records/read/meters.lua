@@ -134,6 +134,7 @@ end
 ---@field lookup_steps integer The steps that blocks have spent on lookups for lack of the list.
 ---@field rows_read integer The rows of a one-to-many relation that were read for single values.
 ---@field next_listing_at integer? The `lookup_steps` at which a scan tries to make the list.
+---@field awaits_listing boolean? True if more lookups will lead to the list or the set, so that the call should not stop yet.
 ---@field walk TreeWalk? The unfinished list of a recursive relation.
 ---@field tree_test function? See read/relations.lua.
 ---@field path Path|false|nil The path to the matching rows of one value, once it is chosen.

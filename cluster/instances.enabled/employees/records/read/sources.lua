@@ -38,6 +38,8 @@ local MANY_LOOKUP_STEPS = 100
 -- Listing this many related rows takes a few milliseconds. A longer list must wait until the lookups have taken about as long.
 local CHEAP_LIST_ROWS = 32000
 local LISTED_ROWS_PER_STEP = 40
+-- Even a slow machine takes this many steps of lookups in one slice of a long read.
+local FEWEST_STEPS_PER_SLICE = 20
 -- The most values that one read lists in place of lookups: about 20 MB.
 local MAX_LISTED_ROWS = 500000
 
@@ -421,30 +423,44 @@ local function scan_ids(relation, meter)
     return fits and set
 end
 
--- True if the lookups of a relation have taken as long as a scan of its space would, although no list has room for that space.
----@param state RelationState
-local function needs_id_set(relation, state, meter)
+local function can_have_id_set(relation, meter)
     local has_integers = columns.kind_of(relation.near) == 'integer' and columns.kind_of(relation.far) == 'integer'
-    if state.id_set ~= nil or not has_integers or relation.is_recursive or not relations.can_scan(relation, meter) then
-        return false
-    end
-    return row_versions.estimate_length(relation.space.indexes[1].handle) <= LISTED_ROWS_PER_STEP * state.lookup_steps
+    return has_integers and not relation.is_recursive and relations.can_scan(relation, meter)
 end
 
-local function list_if_busy(relation, meter)
-    local state = meter:state_of(relation)
-    local is_busy = state.list == nil and not state.id_set and state.lookup_steps >= (state.next_listing_at or MANY_LOOKUP_STEPS)
-    if not is_busy or not relations.can_list(relation) or not meter:can_read_ahead(relation.space) then
-        return
-    end
+---@param state RelationState
+local function try_listing(relation, state, meter)
     state.next_listing_at = 2 * state.lookup_steps
     local values = sources.find_related_values(relation, sources.count_affordable_rows(state.lookup_steps, meter), meter)
     if values ~= nil then
         meter.listed_count = (meter.listed_count or 0) + #values
         meter:allow_last_scan()
-    elseif needs_id_set(relation, state, meter) then
-        state.id_set = scan_ids(relation, meter)
-        meter:allow_last_scan()
+        return
+    end
+
+    local row_count = row_versions.estimate_length(relation.space.indexes[1].handle)
+    local can_scan_ids = state.id_set == nil and can_have_id_set(relation, meter)
+    if row_count > LISTED_ROWS_PER_STEP * state.lookup_steps then
+        -- The call that continues a stopped read counts its lookups from 0. If each call stopped before the next try, none would list.
+        state.awaits_listing = can_scan_ids or row_count <= MAX_LISTED_ROWS
+    else
+        state.awaits_listing = false
+        if can_scan_ids then
+            state.id_set = scan_ids(relation, meter)
+            meter:allow_last_scan()
+        end
+    end
+end
+
+local function list_if_busy(relation, meter)
+    local state = meter:state_of(relation)
+    if state.list ~= nil or state.id_set or not relations.can_list(relation) or not meter:can_read_ahead(relation.space) then
+        return
+    elseif state.lookup_steps >= (state.next_listing_at or MANY_LOOKUP_STEPS) then
+        try_listing(relation, state, meter)
+    end
+    if state.awaits_listing and state.list == nil then
+        meter:allow_slices(state.lookup_steps / FEWEST_STEPS_PER_SLICE)
     end
 end
 
