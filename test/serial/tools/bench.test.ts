@@ -91,7 +91,7 @@ test.concurrent(
     expect(await run.exit(), run.output).toBe(0);
     expect(run.output.match(/ [\d,]+ +[\d.]+ \(.+\) +[\d,]+ +[\d,]+ +[\d.]+$/gm)).toHaveLength(26);
     expect(run.output).toMatch(/^one row[^]+^readAndWriteSerializable .+ (?!0\.000)[\d.]+$/m);
-    expect(run.output.match(/^(plain|under rules) .+ 3\.\d +[\d.]+$/gm)).toHaveLength(2);
+    expect(run.output.match(/^(plain|under rules) .+ 3\.\d( +[\d.]+)? *$/gm)).toHaveLength(2);
   },
 );
 

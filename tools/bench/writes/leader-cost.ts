@@ -50,7 +50,8 @@ const defineBareUpdate = `
 
 const countStoredRows = `local stat = box.stat()
   return stat.INSERT.total + stat.REPLACE.total + stat.UPDATE.total`;
-const countAllocatedBytes = 'return misc.getmetrics().gc_allocated';
+/** Tarantool 2.6 has no such counter. */
+const countAllocatedBytes = `return rawget(_G, 'misc') and misc.getmetrics().gc_allocated or 'unknown'`;
 
 interface Leader {
   readonly pid: number;
@@ -170,6 +171,6 @@ function toCells({ name, costs }: Side, limit: Side | null): string[] {
     format(medianOf('cpuMicros')),
     limit === null ? '' : formatRatio(spreadOf(ratios)),
     medianOf('storedRows').toFixed(1),
-    medianOf('garbageKb').toFixed(1),
+    Number.isNaN(medianOf('garbageKb')) ? '' : medianOf('garbageKb').toFixed(1),
   ];
 }
