@@ -231,13 +231,13 @@ function columns.to_number(field, value)
     return DECODERS[columns.kind_of(field)](encode(value))
 end
 
---- Returns what read_numbers() would give for a decimal or a float in one row, but NaN for null.
+--- Returns what read_numbers() would give for one row, but NaN for null.
 function columns.read_number(row, field)
     local bytes = locate(row, field.number)
     if bytes == nil then
         return UNKNOWN
     end
-    return (DECODERS[field.type.number_kind](bytes))
+    return (DECODERS[columns.kind_of(field)](bytes))
 end
 
 local function find_contents(selection)

@@ -18,14 +18,13 @@ function best_rows.new(query)
 end
 
 local NO_ESTIMATE = 0 / 0
+local ESTIMATED_KINDS = {decimal = true, float = true, time = true}
 
 -- Returns a number that grows with the position of a row in the order, or NaN. Comparing two decimals takes a hundred times as long.
 local function estimate(query, row)
     local part = query.parts[1]
-    local kind = part.field.type.number_kind
-    local has_fractions = kind == 'decimal' or kind == 'float'
     local is_stored = part.field.derivation == nil
-    if not has_fractions or not is_stored or part.ordering ~= indexes.DECLARED_ORDERING then
+    if not ESTIMATED_KINDS[columns.kind_of(part.field)] or not is_stored or part.ordering ~= indexes.DECLARED_ORDERING then
         return NO_ESTIMATE
     end
     local number = columns.read_number(row, part.field)
