@@ -5,6 +5,7 @@ import type { Clock } from '../base/clock.js';
 import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
+import { createShiftKeeper } from '../replicaset/shift-keeper.js';
 import { Contention } from '../extensions/contention/contention.js';
 import { createFormerPermissions, createRulePermissions } from '../records/model/permissions.js';
 import { IdempotencyKeys } from '../records/query/idempotency-keys.js';
@@ -106,7 +107,8 @@ export function createContextFactory(
   );
   const leadership = createLeadershipFeed(shards, clock);
   const extendIdentity = createIdentityExtender(options);
-  const contention = new Contention(getCommonFailedKeys(shards));
+  const shiftKeeper = createShiftKeeper(() => getFirstShard(shards).replicaSet, clock);
+  const contention = new Contention(getCommonFailedKeys(shards), shiftKeeper);
   const trackedTasks = new TrackedTasks(new TaskQueue(shards, clock, router), clock);
 
   // This function runs for every operation, so it avoids object spreads, which V8 does not optimize.

@@ -19,6 +19,7 @@ const functionsByOperation = {
   write: 'records.write',
   tasks: 'records.write',
   failed_keys: 'records.write',
+  shift: 'records.write',
   diagnose: 'records.diagnosis',
   compare: 'records.diagnosis',
 } as const;

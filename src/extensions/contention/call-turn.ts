@@ -3,6 +3,7 @@ import type { FastLane } from '../../base/fast-lane.js';
 import { CancelledError } from '../../replicaset/errors.js';
 import type { CancelSignal } from '../../replicaset/replica-set.js';
 import type { Contention } from './contention.js';
+import type { Seat } from './shifts.js';
 import { toOvertakingTicket, type Turn } from './turns.js';
 
 /** A turn is given up unless this multiple of its usual duration is left. With 1, every second late turn would be wasted. */
@@ -25,6 +26,11 @@ interface CallTurnOptions {
   readonly signal?: CancelSignal | undefined;
 }
 
+interface TurnRequest extends Pick<Turn, 'claims' | 'isGuess' | 'isPipelined'> {
+  /** True if the turn is held only in a shift of this gateway, in the space of the first claim: shifts.ts. */
+  readonly needsShift: boolean;
+}
+
 /** What the turn needs from its call. */
 interface TurnOwner {
   getTimeLeftMs(): number;
@@ -40,6 +46,8 @@ export class CallTurn {
   /** Negative once the call goes before the backlog of an overload. */
   #ticket: number;
   #state: TurnState = { kind: 'none' };
+  /** Only a call whose turn has begun has a seat. Otherwise a shift could wait for a call that waits for the next shift. */
+  #seat: Seat | undefined;
 
   constructor(options: CallTurnOptions, owner: TurnOwner) {
     this.#options = options;
@@ -67,17 +75,25 @@ export class CallTurn {
   }
 
   /** Queues for a turn, in place of the current one. */
-  request(wanted: Pick<Turn, 'claims' | 'isGuess' | 'isPipelined'>): void {
+  request({ needsShift, ...wanted }: TurnRequest): void {
     const { name: operation, contention, clock } = this.#options;
     const previous = this.#state;
     let begin!: () => void;
+    let isAdmitted = false;
     const begun = new Promise<void>((resolve) => {
-      begin = resolve;
+      begin = () => {
+        const [claim] = wanted.claims.values();
+        if (needsShift && claim !== undefined) this.#seat ??= contention.joinShift(claim.space);
+        isAdmitted = this.#seat?.isAdmitted() ?? true;
+        resolve(this.#seat?.admitted);
+      };
     });
+    if (!needsShift) this.#leaveShift();
     const turn = { operation, ticket: this.#ticket, begin, ...wanted };
     contention.turns.enqueue(turn, this.current);
+    if (!contention.turns.isRunning(turn)) this.#leaveShift();
 
-    if (contention.turns.isRunning(turn)) {
+    if (isAdmitted) {
       this.#state = { kind: 'held', turn, since: 'since' in previous ? previous.since : clock.now() };
       return;
     }
@@ -107,6 +123,12 @@ export class CallTurn {
     const turn = this.current;
     this.#state = { kind: 'ended' };
     if (turn !== undefined) this.#options.contention.turns.end(turn);
+    this.#leaveShift();
+  }
+
+  #leaveShift(): void {
+    this.#seat?.leave();
+    this.#seat = undefined;
   }
 
   /** Moves the call before the backlog, unless it has already given up on any gateway. Never rejects. */

@@ -2,7 +2,9 @@ import { randomUUID } from 'node:crypto';
 import type { FailedKeys } from '../../base/fast-lane.js';
 import { noteWait } from '../../base/queues.js';
 import { refuseAsOverloaded } from '../../replicaset/errors.js';
+import type { ShiftKeeper } from '../../replicaset/shift-keeper.js';
 import { Pipeline } from './pipeline.js';
+import { Shifts, type Seat } from './shifts.js';
 import { TurnQueue } from './turns.js';
 
 /** The median of this many durations ignores two outliers, such as turns during a failover. */
@@ -19,12 +21,22 @@ export class Contention {
   readonly turns = new TurnQueue();
   readonly pipeline = new Pipeline();
   readonly failedKeys: FailedKeys;
+  readonly #shiftKeeper: ShiftKeeper;
+  readonly #shiftsBySpace = new Map<string, Shifts>();
   readonly #durationsByOperation = new Map<string, readonly number[]>();
   #progressAt = -Infinity;
   #waitingCount = 0;
 
-  constructor(failedKeys: FailedKeys) {
+  constructor(failedKeys: FailedKeys, shiftKeeper: ShiftKeeper) {
     this.failedKeys = failedKeys;
+    this.#shiftKeeper = shiftKeeper;
+  }
+
+  joinShift(space: string): Seat {
+    const shifts =
+      this.#shiftsBySpace.get(space) ?? new Shifts(this.#shiftKeeper, { gateway: this.gatewayId, space });
+    this.#shiftsBySpace.set(space, shifts);
+    return shifts.join();
   }
 
   /** Settles like `wait`. Rejects with OverloadedError if too many calls wait. */

@@ -136,7 +136,7 @@ export class PipelineRun {
       if (isSuitable) pipeline.noteRun(operation, this.#rateSuccess());
       return result;
     } catch (error) {
-      // A handover to another gateway refuses the whole pipeline, but is rare enough.
+      // The turn of a slow call elsewhere refuses the whole pipeline, but is rare enough.
       const isWasted = error instanceof ReadsChangedError && !(error instanceof TurnTakenError);
       if (isSuitable && isWasted) pipeline.noteRun(operation, 'harmful');
       throw error;

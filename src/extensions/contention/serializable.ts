@@ -35,14 +35,15 @@ import { PipelineRun, type RunEffects } from './pipeline.js';
  * A turn is a lock on some reads. A claim says which fields of such a read a call uses and changes. The turn of a call has these states:
  *
  *   none      The call has met no contention.
- *   waiting   Other calls of this gateway go first. A call keeps its place when it asks for another turn. It asks:
+ *   waiting   Other calls go first. A call keeps its place when it asks for another turn. It asks:
  *             - in "run", before a read for which other calls of its operation queue. It guesses that its claim will be the same as theirs;
  *             - in "commit", if its writes would make the holder of a turn run again;
  *             - in "repeat".
  *   held      The call goes on. Calls of quick code share their turn, and send their commits one behind the other: pipeline.ts.
  *   ended     The call has ended. Code that has missed its deadline can still read, but gets no turn.
  *
- * A call with a turn sends its claims with its commit, so that the leader can let the gateways take turns too: write/turns.lua.
+ * Other gateways know nothing of these turns. So the turn of a quick call also waits for a shift of its gateway: shifts.ts.
+ * A call that is slow, or keeps losing, gets a turn of its own on the leader, which the claims in all commits respect: write/turns.lua.
  * If the call loses even then, its next turn there holds the rows of its reads against writes of any kind.
  *
  * A loop can get its refusal before it ends, when the leader has lost its open dry run. It would otherwise replay its steps after each
@@ -58,8 +59,8 @@ const maxConflicts = 100;
 const maxPipelinedRuns = 3;
 /** The limit for the random pause between two runs, which grows by 1 ms with each run. */
 const maxPauseMs = 20;
-/** At least two runs of a quick call fit into a shared turn of write/turns.lua. */
-const maxQuickRunMs = 50;
+/** Other gateways wait for the slowest call of a shift, whatever its rows are. */
+const maxQuickRunMs = 100;
 /** A delayed call does not commit this close to its deadline, so that it ends with CONFLICT, and not with an unknown outcome. */
 const deadlineReserveMs = 50;
 
@@ -108,7 +109,9 @@ interface Run {
   readonly reads: SeenRead[];
   /** When the run began, or last ended a wait for a turn. */
   resumedAt: number;
-  /** Undefined until the code has ended, or has had its reads verified. */
+  /** From `resumedAt` until the code has ended, or has had its reads verified. */
+  durationMs: number;
+  /** Undefined until then. */
   effects: RunEffects | undefined;
   /** Undefined until the code gets a row while it is pipelined or has a turn. */
   pipelineRun: PipelineRun | undefined;
@@ -189,7 +192,15 @@ class SerializableCall<T> {
 
   #createRun({ history, isPipelined }: Pick<Run, 'history' | 'isPipelined'>): Run {
     const resumedAt = this.#options.clock.now();
-    return { history, isPipelined, reads: [], resumedAt, effects: undefined, pipelineRun: undefined };
+    return {
+      history,
+      isPipelined,
+      reads: [],
+      resumedAt,
+      durationMs: 0,
+      effects: undefined,
+      pipelineRun: undefined,
+    };
   }
 
   #createReadLog(run: Run): ReadLog {
@@ -211,7 +222,8 @@ class SerializableCall<T> {
       const claim = contention.turns.guessExclusiveClaim(name, key);
       if (claim === undefined) return undefined;
       this.#contendedSpace = claim.space;
-      this.#turn.request({ claims: new Map([[key, claim]]), isGuess: true, isPipelined });
+      const needsShift = isPipelined || contention.estimateTurnMs(name) <= maxQuickRunMs;
+      this.#turn.request({ claims: new Map([[key, claim]]), isGuess: true, isPipelined, needsShift });
     }
     return this.#turn.begun;
   }
@@ -233,8 +245,8 @@ class SerializableCall<T> {
 
   #verifyEarly(run: Run, runSoFar: FinishedRun<void>): Promise<void> {
     run.effects = runSoFar;
-    const runMs = this.#options.clock.now() - run.resumedAt;
-    return runSoFar.commit(this.#createLeaderTurn(run, runMs));
+    run.durationMs = this.#options.clock.now() - run.resumedAt;
+    return runSoFar.commit(this.#createLeaderTurn(run));
   }
 
   async #commit(run: Run, finished: FinishedRun<T>): Promise<T> {
@@ -242,10 +254,10 @@ class SerializableCall<T> {
     run.effects = finished;
     run.pipelineRun?.noteEnd();
     if (run.isPipelined) this.#notePredictedReads(run);
-    const runMs = clock.now() - run.resumedAt;
+    run.durationMs = clock.now() - run.resumedAt;
     if (this.#turn.current !== undefined || !contention.turns.isEmpty) await this.#waitToCommit(run);
 
-    const send = () => this.#send(finished, this.#createLeaderTurn(run, runMs));
+    const send = () => this.#send(finished, this.#createLeaderTurn(run));
     const result = await (run.pipelineRun?.commit(finished, send) ?? send());
     this.#turn.noteProgress();
     return result;
@@ -288,13 +300,14 @@ class SerializableCall<T> {
     if (contended[0] !== undefined) {
       const [, { space }] = contended[0];
       this.#contendedSpace = space;
-      this.#turn.request({ claims: new Map([...held, ...contended]), isGuess: false, isPipelined });
+      const wanted = new Map([...held, ...contended]);
+      this.#turn.request({ claims: wanted, isGuess: false, isPipelined, needsShift: reliesOnShift(run) });
       await this.#turn.begun;
     }
     if (this.#turn.current !== undefined && this.getTimeLeftMs() <= 0) throw this.createDeadlineError();
   }
 
-  #createLeaderTurn(run: Run, runMs: number): LeaderTurn | undefined {
+  #createLeaderTurn(run: Run): LeaderTurn | undefined {
     const { name, contention } = this.#options;
     const turn = this.#turn.current;
     if (turn === undefined) return undefined;
@@ -305,10 +318,8 @@ class SerializableCall<T> {
     return {
       gatewayId: contention.gatewayId,
       claims,
-      isQuick: run.isPipelined || runMs <= maxQuickRunMs,
-      hasSuccessors: [...claims.keys()].some((key) => contention.turns.hasOthers(key, turn)),
       holdsRows: run.history.hasLostInTurn,
-      durationMs: toLeaderTurnMs(runMs),
+      durationMs: reliesOnShift(run) ? 0 : toLeaderTurnMs(run.durationMs),
     };
   }
 
@@ -338,7 +349,7 @@ class SerializableCall<T> {
     if (hasLostTurn) await sleep(Math.random() * Math.min(runCount, maxPauseMs));
     const isPipelined = history.runCount < maxPipelinedRuns && this.#canRepeatInPipeline(lost, changedRead);
     const claims = listClaims(lost, (key) => key === changedKey || this.#turn.covers(key));
-    this.#turn.request({ claims, isGuess: false, isPipelined });
+    this.#turn.request({ claims, isGuess: false, isPipelined, needsShift: reliesOnShift(lost) });
     await this.#turn.begun;
     return this.#createRun({ history, isPipelined });
   }
@@ -366,6 +377,12 @@ class SerializableCall<T> {
     const { name, observer } = this.#options;
     observer.reportConflict({ name, space: this.#contendedSpace, outcome });
   }
+}
+
+/** True if a call repeats a lost run in a shift of its gateway. Otherwise the leader keeps a turn for that call alone. */
+function reliesOnShift({ isPipelined, durationMs, history }: Run): boolean {
+  const isQuick = isPipelined || durationMs <= maxQuickRunMs;
+  return isQuick && !history.hasLostInTurn && history.runCount < maxPipelinedRuns;
 }
 
 /** Returns the claims of a run on its reads with the wanted keys. */

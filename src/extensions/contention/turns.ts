@@ -64,13 +64,6 @@ export class TurnQueue {
     return this.#queues.has(key);
   }
 
-  /** True if a turn other than `ownTurn` holds this read, or waits for it. */
-  hasOthers(key: string, ownTurn: Turn): boolean {
-    const queue = this.#queues.get(key);
-    if (queue === undefined) return false;
-    return queue.running.size + queue.waiting.length > Number(queue.running.has(ownTurn));
-  }
-
   /** True if a turn holds this read or waits for it, or if calls of an operation have lately met contention there. */
   isContended(operation: string, key: string): boolean {
     return this.has(key) || this.#recentClaims.hasRead(operation, key);

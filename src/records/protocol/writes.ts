@@ -257,7 +257,7 @@ function hashPresets(write: Write): readonly (readonly [claim: string, hash: str
 const encodeFieldSet = (fields: FieldSet) => fields === 'all' || [...fields];
 
 const encodeTurn = (
-  { gatewayId, claims, holdsRows, durationMs, isQuick = false, hasSuccessors = false }: LeaderTurn,
+  { gatewayId, claims, holdsRows, durationMs }: LeaderTurn,
   reads: readonly SeenRead[],
 ) => ({
   gateway: gatewayId,
@@ -267,8 +267,6 @@ const encodeTurn = (
     changes: encodeFieldSet(changes),
   })),
   seconds: durationMs / 1_000,
-  is_quick: isQuick,
-  has_successors: hasSuccessors,
   ...(holdsRows && { rows: encodeHeldRows(reads) }),
 });
 

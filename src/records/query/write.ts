@@ -175,10 +175,6 @@ export interface LeaderTurn {
   readonly claims: ReadonlyMap<string, { readonly uses: FieldSet; readonly changes: FieldSet }>;
   /** True if the call has lost in spite of a turn. Its next turn then keeps writes of any kind from the rows that it has read. */
   readonly holdsRows: boolean;
-  /** True if the call is quick enough to share one turn with the other calls of its gateway. */
-  readonly isQuick?: boolean;
-  /** True if further calls queue for the claimed reads, so that the gateway keeps a shared turn. */
-  readonly hasSuccessors?: boolean;
   /** How long other gateways wait for the next commit of this call, if the leader refuses this commit. */
   readonly durationMs: number;
 }

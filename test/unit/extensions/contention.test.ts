@@ -14,6 +14,7 @@ import {
 } from '../../../src/records/query/read.js';
 import { declare } from '../../support/spaces.js';
 import { createFailedKeys } from '../../support/fakes/fake-failed-keys.js';
+import { grantAtOnce } from '../../support/fakes/fake-shift-keeper.js';
 
 /* Calls that contend for one row of counters, in simulated time. */
 
@@ -38,7 +39,7 @@ let conflicts: ObservedConflict[];
 beforeEach(() => {
   vi.useFakeTimers();
   row = [0, 0];
-  contention = new Contention(createFailedKeys());
+  contention = new Contention(createFailedKeys(), grantAtOnce);
   conflicts = [];
 });
 afterEach(() => {
@@ -250,7 +251,7 @@ test('a call is refused if 10,000 calls wait for a turn', async () => {
   const bursts = [0, 2_000].map((delayMs) => Promise.all([1, 2, 3].map(() => call(delayMs, writer))));
   await vi.runAllTimersAsync();
   expect(await Promise.all(bursts)).toEqual([
-    [10, 20, 'OverloadedError'],
+    [10, 'OverloadedError', 'OverloadedError'],
     [10, 20, 30],
   ]);
   expect(contention.turns.isEmpty).toBe(true);

@@ -9,6 +9,7 @@ import { createRowRead, ReadsChangedError, toRowKey, type ReadLog } from '../../
 import type { LeaderTurn } from '../../../src/records/query/write.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
 import { createFailedKeys } from '../../support/fakes/fake-failed-keys.js';
+import { grantAtOnce } from '../../support/fakes/fake-shift-keeper.js';
 import { declare } from '../../support/spaces.js';
 
 /* Calls that add 1 to the balance of one account, in simulated time. */
@@ -37,7 +38,7 @@ beforeEach(() => {
   vi.spyOn(Math, 'random').mockImplementation(() => random.next());
   balance = 0;
   runCount = 0;
-  contention = new Contention(createFailedKeys());
+  contention = new Contention(createFailedKeys(), grantAtOnce);
 });
 afterEach(() => {
   vi.useRealTimers();

@@ -14,6 +14,7 @@ local failed_keys = require('records.write.failed_keys')
 local lua_memory = require('records.write.lua_memory')
 local pending_reasons = require('records.rebuild.pending_reasons')
 local refusals = require('records.releases.refusals')
+local shifts = require('records.write.shifts')
 local snapshots = require('records.read.snapshots')
 local status = require('records.status')
 local succession = require('replicaset.health.succession')
@@ -70,7 +71,7 @@ local OPERATIONS = {
         test_texts = unless_replaced(changes.test_texts),
         measure_log_reach = changes.measure_reach,
     },
-    ['records.write'] = {write = serve_write, tasks = serve_tasks, failed_keys = failed_keys.serve},
+    ['records.write'] = {write = serve_write, tasks = serve_tasks, failed_keys = failed_keys.serve, shift = shifts.serve},
     ['records.diagnosis'] = {diagnose = diagnosis, compare = comparison.serve},
 
     -- For the peers.

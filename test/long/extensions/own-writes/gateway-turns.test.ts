@@ -83,6 +83,52 @@ describe('two gateways that contend for a row', alsoOnTarantool2, () => {
     expectTurn((id) => countSales(id, loopRounds), loopRounds),
   );
 
+  test('quick calls of both gateways seldom run twice', async () => {
+    const id = Number(await runScript<'shops'>(busy, ({ shops }) => shops.add({ sold: 0 })));
+    let runCount = 0;
+    const sell: Script<'shops'> = (db) => {
+      runCount += 1;
+      return countSale(id, 0)(db);
+    };
+    async function sellOften(caller: Caller): Promise<void> {
+      for (let count = 0; count < 50; count += 1) expect(await runScript(caller, sell)).toBe(true);
+    }
+    await Promise.all([busy, other].flatMap((caller) => Array.from({ length: 8 }, () => sellOften(caller))));
+    expect(await runScript<'shops'>(busy, async ({ shops }) => (await shops.get(id))?.['sold'])).toBe(800);
+    expect(runCount).toBeLessThan(1_000);
+  });
+
+  test('the leader gives out a shift in order, tells its holder, and takes it from a silent one', async () => {
+    const play = `
+      local fiber = require('fiber')
+      local replies = {}
+      local function send(gateway, action)
+        local sender = fiber.new(function()
+          local reply = records.write({op = 'shift', action = action, gateway = gateway, space = 'played'})
+          table.insert(replies, ('%s %s %s'):format(gateway, action, reply.may_keep))
+        end)
+        sender:set_joinable(true)
+        return sender
+      end
+      send('a', 'take'):join()
+      local keeping, second, third = send('a', 'keep'), send('b', 'take'), send('c', 'take')
+      keeping:join()
+      send('a', 'end'):join()
+      second:join()
+      third:join()
+      send('b', 'keep'):join()
+      return replies`;
+    expect(await cluster().evaluate('only', play)).toEqual([
+      'a take true',
+      'a keep false',
+      'a end false',
+      'b take false',
+      'c take true',
+      'b keep false',
+    ]);
+    expect(await call({ op: 'shift', action: 'steal' })).toMatchObject({ code: 'UNSUPPORTED' });
+  });
+
   const exchange = (add: readonly string[], find: readonly string[]) =>
     call({ op: 'failed_keys', add, find });
 

@@ -35,7 +35,7 @@ const installHold = `
   local fiber = require('fiber')
   local write = records.write
   records.write = function(request, ...)
-    if rawget(_G, 'held_writes') and not request.dry_run then
+    if rawget(_G, 'held_writes') and request.op == 'write' and not request.dry_run then
       table.insert(held_writes, fiber.cond())
       held_writes[#held_writes]:wait(30)
     end

@@ -4,8 +4,7 @@
 -- A commit that is refused because its reads have changed queues here, and gets its reply when its turn begins. Until that gateway
 -- commits again, commits of other gateways that would make the call run again are refused, and queue in the same way.
 --
--- The quick calls of a gateway share one turn, as the threads of a cohort lock do. It grows by the claims of their commits, and goes on for
--- as long as further calls follow, up to a limit. So the gateway works off its queue without conflicts, and then hands over.
+-- Quick calls wait for these turns, but take none until they have lost several times. They avoid each other by write/shifts.lua.
 --
 -- If a call loses a claimed read in spite of its turn, the other writer has no turn, or finds the row in another way. The next turn of that
 -- call then holds the rows of all its reads. A write that would change their used fields is rolled back, and waits: write/turn_waits.lua.
@@ -19,15 +18,9 @@ local turn_waits = require('records.write.turn_waits')
 
 local turns = {}
 
--- More waiting commits could fill the 256 write slots of a gateway.
-local MAX_WAITING_COMMITS = 128
--- A shared turn ends after so many commits or seconds. A handover wastes the runs whose commits are in flight: up to 32 on a row.
-local MAX_SHARED_COMMITS, MAX_SHARED_SECONDS = 400, 0.25
--- A shared turn waits for its next commit for as long as it has lasted so far, but at least for so many seconds.
-local MIN_IDLE_SECONDS = 0.05
--- Bounds the work of comparing each commit with a shared turn.
-local MAX_SHARED_CLAIMS = 100
--- Seconds for which a turn waits for the quorum of earlier writes.
+-- A gateway has one turn for each contended row. With more turns, the waiting commits could fill the 256 write slots of a gateway.
+local MAX_TURNS = 128
+-- Seconds for which a turn that holds rows waits for the quorum of earlier writes.
 local QUORUM_TIMEOUT = 0.05
 
 ---@alias FieldSet integer[]|true The indexes of fields. True stands for all fields.
@@ -40,25 +33,19 @@ local QUORUM_TIMEOUT = 0.05
 ---@class WantedTurn `turn` of a write.
 ---@field gateway string
 ---@field claims TurnClaim[]
----@field seconds number The time within which the call commits again, once its turn has begun.
----@field is_quick boolean? True if the call can share a turn.
----@field has_successors boolean? True if further calls of the gateway queue for the claimed reads.
+---@field seconds number The time within which the call commits again, once its turn has begun. 0 for a call that only waits.
 ---@field rows WantedRows[]? One for each read of the write. Set if the call has lost during an earlier turn.
 
 ---@class Turn
 ---@field request_id string
 ---@field wanted WantedTurn
----@field is_shared boolean
----@field began_at number? On the monotonic clock. Nil until the turn begins, like `ends_at`.
----@field ends_at number?
----@field commit_count integer The commits that have used it.
+---@field ends_at number? On the monotonic clock. Nil until the turn begins.
 ---@field begun table A condition variable.
 ---@field rows HeldRows?
 ---@field expires_at number The deadline of the call, at which its rows are free.
 
 ---@type Turn[] In the order of their arrival.
 local queue = {}
-local waiting_count = 0
 
 ---@param first FieldSet
 ---@param second FieldSet
@@ -116,9 +103,8 @@ local function advance()
     end
     for position, turn in ipairs(queue) do
         if turn.ends_at == nil and not must_wait(position) then
-            turn.began_at = now
             turn.ends_at = now + turn.wanted.seconds
-            turn.begun:broadcast()
+            turn.begun:signal()
         end
     end
 end
@@ -158,69 +144,12 @@ end
 
 -- Waits for the writes that the turn does not stop: the next run must see them, or it would lose again.
 ---@param turn Turn
-local function wait_for_earlier_writes(turn)
-    if turn.rows ~= nil then
-        turn_waits.let_pass()
-    end
+local function settle_held_rows(turn)
+    turn_waits.let_pass()
     leadership.read_linearizable(function() end, QUORUM_TIMEOUT)
-    if not turn.is_shared and is_running(turn, clock.monotonic()) then
+    if is_running(turn, clock.monotonic()) then
         turn.ends_at = clock.monotonic() + turn.wanted.seconds
     end
-end
-
--- Returns the turn that the quick calls of a gateway hold or wait for, or nil.
----@return Turn?
-local function find_shared_turn(gateway)
-    for _, turn in ipairs(queue) do
-        if turn.is_shared and turn.wanted.gateway == gateway then
-            return turn
-        end
-    end
-    return nil
-end
-
----@param turn Turn Is shared.
----@param wanted WantedTurn
-local function add_claims(turn, wanted)
-    local claims = turn.wanted.claims
-    for _, claim in ipairs(wanted.claims) do
-        if #claims < MAX_SHARED_CLAIMS and not is_claimed(turn.wanted, claim.read) then
-            table.insert(claims, claim)
-        end
-    end
-end
-
----@param turn Turn Is shared.
----@param wanted WantedTurn
-local function remove_claims(turn, wanted)
-    local remaining = {}
-    for _, claim in ipairs(turn.wanted.claims) do
-        if not is_claimed(wanted, claim.read) then
-            table.insert(remaining, claim)
-        end
-    end
-    turn.wanted.claims = remaining
-end
-
--- Returns the turn in which the code of a refused write runs again.
----@param write Write
----@param rows HeldRows?
----@return Turn
-local function request_turn(write, rows)
-    local wanted = write.request.turn
-    local is_shared = wanted.is_quick == true and rows == nil
-    local turn = is_shared and find_shared_turn(wanted.gateway)
-    if turn then
-        add_claims(turn, wanted)
-        return turn
-    end
-    turn = {
-        request_id = write.id, wanted = wanted, is_shared = is_shared, commit_count = 0, begun = fiber.cond(), rows = rows,
-        expires_at = write.expires_at,
-    }
-    table.insert(queue, turn)
-    advance()
-    return turn
 end
 
 -- Returns when the next running turn ends at the latest, or `limit` if that is earlier.
@@ -233,29 +162,28 @@ end
 
 -- Waits until the turn begins, or until too little time is left to use it.
 ---@param write Write
----@param turn Turn
-local function wait_for_turn(write, turn)
-    local has_waited = turn.ends_at == nil
+---@param rows HeldRows?
+local function wait_for_turn(write, rows)
+    local wanted = write.request.turn
+    local turn = {request_id = write.id, wanted = wanted, begun = fiber.cond(), rows = rows, expires_at = write.expires_at}
+    table.insert(queue, turn)
+    advance()
     -- A repeated run usually needs less than half of its turn.
-    local give_up_at = write.expires_at - write.request.turn.seconds / 2
-    waiting_count = waiting_count + 1
+    local give_up_at = write.expires_at - wanted.seconds / 2
     while turn.ends_at == nil and clock.monotonic() < give_up_at do
-        -- Nothing signals that an earlier turn has run out of time, or that a commit has shortened it.
-        local wake_at = find_next_end(math.min(give_up_at, clock.monotonic() + MIN_IDLE_SECONDS))
-        turn.begun:wait(math.max(0, wake_at - clock.monotonic()))
+        -- Nothing signals that an earlier turn has run out of time.
+        turn.begun:wait(math.max(0, find_next_end(give_up_at) - clock.monotonic()))
         advance()
     end
-    waiting_count = waiting_count - 1
-
-    if turn.ends_at == nil and not turn.is_shared then
+    if turn.ends_at == nil then
         turn.ends_at = clock.monotonic()
         advance()
-    elseif turn.ends_at ~= nil and (turn.rows ~= nil or has_waited) then
-        wait_for_earlier_writes(turn)
+    elseif turn.rows ~= nil then
+        settle_held_rows(turn)
     end
 end
 
--- True if a write is a commit for which a running turn was kept. A gateway can let a newer call go first, which then uses the turn.
+-- True if a write is the commit for which a running turn was kept. A gateway can let a newer call go first, which then uses the turn.
 ---@param write Write
 ---@param turn Turn
 local function uses_turn(write, turn)
@@ -264,29 +192,6 @@ local function uses_turn(write, turn)
         return false
     end
     return turn.request_id == write.id or find_invalidated_read(wanted, turn.wanted) ~= nil
-end
-
--- Ends a turn after a commit that has used it, or keeps it for the next call of its gateway.
----@param turn Turn
----@param wanted WantedTurn That of the commit.
-local function pass_on(turn, wanted, must_run_again)
-    local now = clock.monotonic()
-    turn.commit_count = turn.commit_count + 1
-    if not turn.is_shared or not wanted.is_quick or turn.commit_count >= MAX_SHARED_COMMITS then
-        turn.ends_at = now
-        return
-    end
-
-    if wanted.has_successors or must_run_again then
-        add_claims(turn, wanted)
-    else
-        remove_claims(turn, wanted)
-    end
-    local idle_seconds = math.max(now - turn.began_at, must_run_again and wanted.seconds or MIN_IDLE_SECONDS)
-    if #turn.wanted.claims == 0 then
-        idle_seconds = 0
-    end
-    turn.ends_at = math.min(now + idle_seconds, turn.began_at + MAX_SHARED_SECONDS)
 end
 
 --- Raises TURN_TAKEN if the write would make a call of another gateway run again during its turn. That is not stored as the outcome.
@@ -388,13 +293,13 @@ function turns.finish(write, reply)
     end
     for _, turn in ipairs(queue) do
         if uses_turn(write, turn) then
-            pass_on(turn, wanted, must_run_again)
+            turn.ends_at = clock.monotonic()
         end
     end
     advance()
 
-    if must_run_again and waiting_count < MAX_WAITING_COMMITS then
-        wait_for_turn(write, request_turn(write, choose_held_rows(write, reply)))
+    if must_run_again and #queue < MAX_TURNS then
+        wait_for_turn(write, choose_held_rows(write, reply))
     end
 end
 
