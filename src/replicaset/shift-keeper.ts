@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.js';
-import type { ReplicaSet } from './replica-set.js';
+import type { ReplicaSet, ReplicaSetObserver } from './replica-set.js';
 
 /** `take` ends the shift of a gateway, and waits for its next one. `keep` prolongs it, and waits a little for a request of another gateway. */
 export type ShiftAction = 'take' | 'keep' | 'end';
@@ -17,7 +17,10 @@ export type ShiftKeeper = (request: ShiftRequest) => Promise<{ readonly mayKeep:
 const timeoutMs = 1_000;
 
 /** Asks the leader of a replica set: write/shifts.lua. Without its reply, the calls run anyway, and can only conflict more often. */
-export function createShiftKeeper(getReplicaSet: () => ReplicaSet, clock: Clock): ShiftKeeper {
+export function createShiftKeeper(
+  getReplicaSet: () => ReplicaSet & ReplicaSetObserver,
+  clock: Clock,
+): ShiftKeeper {
   return async (request) => {
     const replicaSet = getReplicaSet();
     // The calls can be for another shard.
