@@ -43,6 +43,12 @@ export class ClusterUnavailableError extends Error {
   }
 }
 
+/** Formats the time that a request has waited. It is rounded, because a request starts a little after its operation. */
+export function formatWait(waitedMs: number): string {
+  const roundedMs = Math.round(Number(waitedMs.toPrecision(2)));
+  return roundedMs < 1000 ? `${roundedMs} ms` : `${Math.round(waitedMs / 100) / 10} s`;
+}
+
 export const replacedRulesSummary =
   'A release has replaced the rules or permissions that this gateway has for the request';
 

@@ -9,6 +9,7 @@ import { findProblemsForRequest } from './declaration-problems.js';
 import {
   CancelledError,
   ClusterUnavailableError,
+  formatWait,
   NodeOutdatedError,
   RulesReplacedError,
   StoppingError,
@@ -202,7 +203,7 @@ export function describeTimeout(
   // The mutations of one GraphQL operation share a deadline, and earlier mutations can use up all the time.
   if (startedAt >= deadlineAt) return 'The deadline of the operation had already passed';
 
-  const timeout = `${Math.round(deadlineAt - startedAt)} ms`;
+  const timeout = formatWait(deadlineAt - startedAt);
   if (leader !== null && pendingReason !== null) return `${pendingReason}. The write has waited ${timeout}`;
   if (leader !== null) return `No reply within ${timeout}`;
   if (state === 'no-quorum') {

@@ -8,6 +8,7 @@ import {
   ClusterUnavailableError,
   refuseAsOverloaded,
   StoppingError,
+  formatWait,
 } from '../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver, ReplicaSetRequestOptions } from '../replicaset/replica-set.js';
 import { isRejected, type Reply } from '../tarantool/reply.js';
@@ -140,7 +141,7 @@ export class BucketRouter {
 
     const waitedMs = Math.round(this.#clock.now() - startedAt);
     const reason = leaderlessShard === undefined ? '' : `: ${leaderlessShard.name} has no leader`;
-    const summary = `No shard served a bucket of the request within ${waitedMs} ms${reason}`;
+    const summary = `No shard served a bucket of the request within ${formatWait(waitedMs)}${reason}`;
     return new ClusterUnavailableError({ summary, term, lastLeader: leader ?? previousLeader, waitedMs });
   }
 }

@@ -280,6 +280,20 @@ describe('a request for the leader', () => {
     expect(called).toEqual(['1', '2', '3']);
   });
 
+  it.each([
+    [9_999, '10 s'],
+    [1_498, '1.5 s'],
+    [999, '1 s'],
+    [499, '500 ms'],
+  ])('words a wait of %d ms for a leader as %s', async (forMs, words) => {
+    await cluster.start(...aLeads);
+    cluster.kill('a');
+    await pass(100);
+    const ending = write({ forMs });
+    await pass(forMs + lastLookMs);
+    expect(ending.error).toMatchObject({ message: expect.stringContaining(`No leader within ${words} (`) });
+  });
+
   it('fails at its deadline without a leader, with term, last leader and waiting time', async () => {
     await cluster.start(...aLeads);
     cluster.kill('a');
@@ -290,7 +304,7 @@ describe('a request for the leader', () => {
     await pass(1 + lastLookMs);
     expect(ending.error).toBeInstanceOf(ClusterUnavailableError);
     expect(ending.error).toMatchObject({
-      message: 'No leader within 5000 ms (term 5, last leader a)',
+      message: 'No leader within 5 s (term 5, last leader a)',
       term: 5,
       lastLeader: 'a',
       waitedMs: 5_000 + lastLookMs,
@@ -352,7 +366,7 @@ describe('a request for the leader', () => {
     const ending = write({ forMs: 3_000 });
     await pass(3_000);
     expect(ending.error).toMatchObject({
-      message: 'No reply within 3000 ms (term 5, last leader a)',
+      message: 'No reply within 3 s (term 5, last leader a)',
       waitedMs: 3_000,
     });
     expect(ending.error).toHaveProperty('cause', expect.any(NodeError));
@@ -438,7 +452,7 @@ describe('a request for the leader', () => {
     await pass(1_100);
     expect(ending.error).toMatchObject({
       name: 'ClusterUnavailableError',
-      message: expect.stringContaining('The write has waited 5000 ms'),
+      message: expect.stringContaining('The write has waited 5 s'),
     });
   });
 
