@@ -1,20 +1,17 @@
 /*
  * Lets one action in a GraphQL editor write once. Each run of a mutation has an idempotency key. A mutation is unsettled if it may have
  * been applied without its result being shown: it was stopped, or its response was lost. The status line then says so, and the next run
- * of the same request is a retry with the same key.
+ * of the same request is a retry with the same key, also after a reload.
  */
 
 import { getOperationAST, Kind, OperationTypeNode, stripIgnoredCharacters } from 'graphql';
-import { MutationAttempts } from '../src/client/mutation-attempts.js';
+import { createIdempotencyKey } from '../src/client/operation.js';
 import { isResult, isRetryable } from '../src/client/results.js';
 import { type EditorRequest, parseOrNull } from './editor-operation.js';
-import { clearNotice, showDismissibleNotice } from './editor-status.js';
+import { beginRun, keepUnsettled, settle } from './editor-unsettled.js';
 
 /** Resolves to the JSON of the response. Rejects without such a response, and after an abort. */
 type Send = (request: EditorRequest, signal: AbortSignal) => Promise<unknown>;
-
-/** The attempts of the unsettled mutations, by `identify`. */
-const unsettled = new Map<string, MutationAttempts>();
 
 /** Sends a query or a mutation. Settles like `send`, unless the result would hide what an earlier run may have applied. */
 export async function sendOnce(
@@ -24,21 +21,18 @@ export async function sendOnce(
   const name = findMutationName(request);
   if (name === null) return send(request, signal);
 
-  const id = identify(request);
-  const attempts = unsettled.get(id) ?? new MutationAttempts(request.headers['idempotency-key']);
-  unsettled.delete(id);
-  clearNotice(id);
+  const describe = (problem: string): string =>
+    `The mutation ${name} ${problem}, but may have been applied. To find out, run it again unchanged within a minute: that does not apply it twice.`;
+  const mutation = beginRun({
+    requestHash: hashRequest(request),
+    key: request.headers['idempotency-key'] ?? createIdempotencyKey(),
+    notice: describe('got no response'),
+  });
+  const { attempts } = mutation;
 
-  function keepUnsettled(problem: string): void {
-    unsettled.set(id, attempts);
-    showDismissibleNotice(
-      id,
-      `The mutation ${name} ${problem}, but may have been applied. To find out, run it again unchanged within a minute: that does not apply it twice.`,
-    );
-  }
   function noteLoss(problem: string): void {
     attempts.noteLoss();
-    keepUnsettled(problem);
+    keepUnsettled(mutation, describe(problem));
   }
   // The next run can begin before `send` rejects.
   const noteStop = (): void => noteLoss('was stopped');
@@ -62,10 +56,11 @@ export async function sendOnce(
     noteLoss('got no response');
     return result;
   }
-  if (!isRetryable(result)) return attempts.conclude(result);
 
-  attempts.noteResult(result);
-  if (attempts.mayBeApplied) keepUnsettled('has failed');
+  const canRetry = isRetryable(result);
+  if (canRetry) attempts.noteResult(result);
+  if (canRetry && attempts.mayBeApplied) keepUnsettled(mutation, describe('has failed'));
+  else settle(mutation);
   return attempts.conclude(result);
 }
 
@@ -79,9 +74,20 @@ function findMutationName({ body }: EditorRequest): string | null {
   return operation.name?.value ?? fields.map((field) => field.name.value).join(', ');
 }
 
-/** Returns the same text for requests that differ only in their layout and comments. */
-function identify({ endpoint, headers, body: { query, variables, operationName } }: EditorRequest): string {
-  return JSON.stringify([endpoint, headers, stripIgnoredCharacters(query), variables, operationName]);
+/**
+ * Returns the same number for requests that differ only in their layout and comments. The request itself is not stored, because it can be
+ * large, and can have a token.
+ */
+function hashRequest({
+  endpoint,
+  headers,
+  body: { query, variables, operationName },
+}: EditorRequest): number {
+  const text = JSON.stringify([endpoint, headers, stripIgnoredCharacters(query), variables, operationName]);
+  // FNV-1a with 32 bits. `crypto.subtle` would need HTTPS.
+  let hash = 0x81_1c_9d_c5;
+  for (const byte of new TextEncoder().encode(text)) hash = Math.imul(hash ^ byte, 0x01_00_01_93);
+  return hash;
 }
 
 /**

@@ -16,10 +16,13 @@ export function showNotice(topic: string, ...content: readonly (string | Node)[]
 }
 
 /** Shows a notice with a button that removes it. */
-export function showDismissibleNotice(topic: string, text: string): void {
+export function showDismissibleNotice(topic: string, text: string, onDismiss: () => void): void {
   const button = document.createElement('button');
   button.textContent = 'Dismiss';
-  button.addEventListener('click', () => clearNotice(topic));
+  button.addEventListener('click', () => {
+    clearNotice(topic);
+    onDismiss();
+  });
   showNotice(topic, text, ' ', button);
 }
 

@@ -185,6 +185,7 @@ subscription WatchLeader {
     previousLeader {
       name
     }
+    cause
     leaderlessMs
     at
   }

@@ -1,6 +1,14 @@
 /* Values that last until the browser tab is closed. Storage can be blocked or full: callers keep a copy in memory. */
 
-type Key = 'token' | 'session' | 'sign-in' | 'signed-out' | 'unrestricted-token' | 'has-viewer' | 'drafts';
+type Key =
+  | 'token'
+  | 'session'
+  | 'sign-in'
+  | 'signed-out'
+  | 'unrestricted-token'
+  | 'has-viewer'
+  | 'drafts'
+  | 'mutations';
 
 /** Returns null if nothing is stored under the key, or the storage is blocked. */
 export function readStorage(key: Key): string | null {

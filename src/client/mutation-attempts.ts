@@ -42,6 +42,17 @@ export class MutationAttempts {
     this.#key = givenKey ?? createIdempotencyKey();
   }
 
+  /**
+   * Continues after attempts with an unknown outcome, of which only the key is left.
+   * @param ageMs the time since the first attempt. If it is negative, the clock was set back, and the key counts as too old.
+   */
+  static resume(key: string, ageMs: number): MutationAttempts {
+    const attempts = new MutationAttempts(key);
+    attempts.#sinceFirstAttempt = new Stopwatch(ageMs < 0 ? Infinity : ageMs);
+    attempts.noteLoss();
+    return attempts;
+  }
+
   get mayBeApplied(): boolean {
     return this.#isUncertain || this.#bestResult !== null;
   }

@@ -17,7 +17,12 @@ const clockToleranceMs = 1_000;
 export class Stopwatch {
   #monotonicAt = performance.now();
   #wallAt = Date.now();
-  #elapsedMs = 0;
+  #elapsedMs: number;
+
+  /** @param elapsedMs the time that has passed already */
+  constructor(elapsedMs = 0) {
+    this.#elapsedMs = elapsedMs;
+  }
 
   /** Returns the highest safe integer once the wall clock has been set back, because the step can hide a sleep of any length. */
   measureMs(): number {

@@ -38,8 +38,8 @@ export function addLocalTokenRoutes(
 
   app.addHook('onRequest', (request, reply, done) => {
     const { url } = request.routeOptions;
-    const isPageWithViewAs = url === '/' || url === '/graphiql';
-    if (isPageWithViewAs && isLocal(request)) void reply.header('x-view-as', '1');
+    const isPage = url === '/' || url === '/graphiql' || url === '/playground';
+    if (isPage && isLocal(request)) void reply.header('x-view-as', '1');
     if (url !== tokenPath && url !== refusedSavePath) return done();
 
     void reply.header('cache-control', 'no-store');

@@ -6,7 +6,6 @@ import './page.css';
 import { type Fetcher, StorageAPI } from '@graphiql/toolkit';
 import { GraphiQL } from 'graphiql';
 import { getOperationAST } from 'graphql';
-import { h, render } from 'preact';
 import { createElement, useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
 import { repairKeys } from '../editor-keys.js';
@@ -16,12 +15,12 @@ import { toErrorResult } from '../editor-results.js';
 import { loadSchemaText } from '../editor-schema.js';
 import { reportGatewayProblems } from '../editor-status.js';
 import { chooseEditorStorage } from '../editor-storage.js';
+import { restoreUnsettled } from '../editor-unsettled.js';
+import { renderViewAs } from '../editor-view-as.js';
 import { fetchReferredIds } from '../example-references.js';
 import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
-import { writeStorage } from '../tab-storage.js';
-import { ViewAs } from '../view-as.js';
 import { shareViewer } from '../viewer-sharing.js';
 import { findFocusedEditor, hintSelector } from './monaco.js';
 import { openStorage } from './storage.js';
@@ -77,17 +76,6 @@ const otherPages = [
   { href: './schema.graphql', name: 'schema.graphql', download: 'schema.graphql' },
 ];
 
-/** Discards what belongs to the previous identity: its unsaved drafts in the console, and, by reloading, its results and connections. */
-function onViewerChange(): void {
-  writeStorage('drafts', null);
-  location.reload();
-}
-
-/** Mounts the "View as" button inside this React page. The button is a Preact component, because it is shared with the console. */
-function renderViewAs(element: HTMLElement | null): void {
-  if (element !== null) render(h(ViewAs, { onChange: onViewerChange }), element);
-}
-
 /** Resolves to the other pages that the gateway serves, or to all other pages if that is unknown. */
 async function loadPageLinks(): Promise<typeof otherPages> {
   const servedPaths = await loadServedPages();
@@ -117,6 +105,7 @@ if (root !== null) {
   await chooseEditorStorage(spaces);
   const referredIds = await fetchReferredIds(spaces ?? []);
 
+  restoreUnsettled();
   const storage = openStorage();
   const examplesFromLink = parseLinkedExamples(location.search);
   const examples = [...examplesFromLink, ...buildEditorExamples(spaces ?? [], referredIds)];

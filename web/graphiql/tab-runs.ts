@@ -4,6 +4,7 @@
  */
 
 import type { Observable } from '@graphiql/toolkit';
+import { EventList, formatArrival, type ShownEvents } from '../editor-events.js';
 import type { Delivery } from '../editor-operation.js';
 import { type ResultListener, toErrorResult } from '../editor-results.js';
 import { clearNotice, showNotice } from '../editor-status.js';
@@ -82,15 +83,30 @@ export function runInSelectedTab(
       unsubscribe();
       observer.complete();
     }
+    const events = new EventList((shown) => observer.next(toNewestFirst(shown)), signal);
     function onResult(result: unknown): void {
-      if (!signal.aborted) observer.next(result);
+      if (signal.aborted) return;
+      if (delivery === 'events') events.add(result);
+      else observer.next(result);
     }
 
     // GraphiQL would show an exception with its stack.
     void runOperation({ signal, onResult })
       .catch((error: unknown) => onResult(toErrorResult(error)))
+      .then(() => events.render())
       .then(stop);
     return { unsubscribe };
   }
   return { subscribe };
+}
+
+/** Returns the events as one object, because GraphiQL shows one result, and would merge the items of an array. */
+function toNewestFirst({ events, notice }: ShownEvents): object {
+  const entries = events
+    .toReversed()
+    .map(({ number, receivedAt, result }) => [
+      `#${number}, received at ${formatArrival(receivedAt)}`,
+      result,
+    ]);
+  return { ...Object.fromEntries(entries), ...(notice !== null && { notice }) };
 }

@@ -26,6 +26,11 @@ export const gatewayEndpoint = toGatewayUrl('graphql').href;
 
 const unreachableNotice = 'Gateway unreachable. Reconnecting automatically.';
 
+/** An entry in the list of events, which would otherwise look complete. */
+const restartEntry = { notice: 'The subscription has started again. Events can be missing or repeated.' };
+
+type RunRequest = EditorRequest & { readonly delivery: Delivery };
+
 /** Resolves to the token from the console or from "View as". While the provider is unavailable, that token can have expired. */
 const getToken = (): Promise<string | null> => obtainToken().catch(() => getTokenState().token);
 
@@ -55,10 +60,7 @@ const fetchResult = async (request: EditorRequest, signal: AbortSignal): Promise
   readResult(request.endpoint, await post(request, signal));
 
 /** Runs an operation. Resolves when it has ended or is aborted, and rejects if it gets no response. */
-export type RunOperation = (
-  request: EditorRequest & { readonly delivery: Delivery },
-  listener: ResultListener,
-) => Promise<void>;
+export type RunOperation = (request: RunRequest, listener: ResultListener) => Promise<void>;
 
 /** Opens the WebSocket of the page, and returns the function that runs each operation over the transport that suits it. */
 export function openTransport(): RunOperation {
@@ -88,7 +90,12 @@ export function openTransport(): RunOperation {
   });
 
   function streamOverSocket({ body }: EditorRequest, { signal, onResult }: ResultListener): Promise<void> {
-    return new Promise((resolve) => {
+    const stopListening = socket.on('connected', (_socket, _payload, isRetry) => {
+      if (isRetry) onResult(restartEntry);
+    });
+    signal.addEventListener('abort', stopListening);
+
+    return new Promise<void>((resolve) => {
       const { query, variables, operationName } = body;
       const unsubscribe = socket.subscribe(
         { query, variables, operationName },
@@ -102,7 +109,7 @@ export function openTransport(): RunOperation {
         },
       );
       signal.addEventListener('abort', unsubscribe);
-    });
+    }).finally(stopListening);
   }
 
   return async (request, listener) => {
@@ -127,7 +134,7 @@ function onTokenRejected(token: string | null, reason: string): boolean {
 
 /** Runs an operation over server-sent events. Reconnects without a limit, unless the gateway refuses the request. */
 function streamEvents(
-  { endpoint, headers, body }: EditorRequest,
+  { endpoint, headers, body, delivery }: RunRequest,
   { signal, onResult }: ResultListener,
 ): Promise<void> {
   return new Promise((resolve) => {
@@ -167,7 +174,12 @@ function streamEvents(
         showNotice('connection', unreachableNotice);
         return waitBeforeReconnect(retries);
       },
-      on: { connected: clearDisconnection },
+      on: {
+        connected() {
+          if (isDisconnected && delivery === 'events') onResult(restartEntry);
+          clearDisconnection();
+        },
+      },
     });
     client.subscribe(
       // The types of graphql-sse allow no null as the name.

@@ -4,6 +4,8 @@ import { parse } from 'graphql';
 import { type FocusedEditor, repairKeys } from '../editor-keys.js';
 import { ignoreRepeatedPresses } from '../editor-mutations.js';
 import { toErrorResult } from '../editor-results.js';
+import { renderViewAs } from '../editor-view-as.js';
+import { showTimesOfEvents } from './event-times.js';
 import { fetchServedText } from './large-schema-tab.js';
 import { isLargeSchema } from './large-schema.js';
 import { dispatch, type DocsSubject, type Hints, intercept } from './library.js';
@@ -25,8 +27,10 @@ export function repairControls(): void {
   closeHintsOfVariables();
   underlineUnexpectedEnd();
   scrollToNewResults();
+  showTimesOfEvents();
   scrollToSelectedTab();
   connectLinksToDocs();
+  addViewAs();
   reportErrorsOfPrettify();
   beforeClickOn('Copy CURL', copyCurl);
   beforeClickOn('JSON', (click) => void downloadIntrospection(click));
@@ -131,6 +135,17 @@ function scrollToSelectedTab(): void {
       const tabs = document.querySelectorAll('.playground :has(> .close)');
       tabs[index]?.scrollIntoView({ block: 'nearest' });
     });
+  });
+}
+
+/** Keeps "View as" at the end of the toolbar, which Playground replaces after each visit to the settings. */
+function addViewAs(): void {
+  const viewer = document.createElement('div');
+  viewer.id = 'viewer';
+  renderViewAs(viewer);
+  onChildrenChange(() => {
+    // page.css explains such classes.
+    if (!viewer.isConnected) document.querySelector('.sc-cvbbAY')?.append(viewer);
   });
 }
 

@@ -8,6 +8,8 @@ import type { TabTexts } from './request.js';
 /** A tab, which Playground calls a session. */
 export interface Session extends TabTexts {
   readonly id: string;
+  /** An immutable list of the results that the tab shows. */
+  readonly responses: { get(index: number): { readonly time: Date | null } | undefined };
   /** Returns a copy with the name that the history shows. */
   set(key: 'operationName', name: string | null): Session;
 }

@@ -2,11 +2,13 @@
 
 import { clearNotice, reportGatewayProblems, showNotice } from '../editor-status.js';
 import { chooseEditorStorage } from '../editor-storage.js';
+import { restoreUnsettled } from '../editor-unsettled.js';
 import { fetchReferredIds } from '../example-references.js';
 import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
 import { probeSockets } from '../socket-probe.js';
+import { shareViewer } from '../viewer-sharing.js';
 import { repairControls } from './controls.js';
 import { showServedTextOfLargeSchemas } from './large-schema-tab.js';
 import { buildLargeSchemasLazily } from './large-schema.js';
@@ -18,9 +20,10 @@ import { hasStoredTabs, mergeStoredState } from './storage.js';
 import { gatewayEndpoint as endpoint } from './transport.js';
 
 document.title = `GraphQL Playground · ${await loadProjectName()}`;
+await shareViewer();
 const servedPaths = await loadServedPages();
 const spaces = await fetchSpaces();
-await chooseEditorStorage(spaces);
+await chooseEditorStorage(spaces, { storesHeaders: true });
 const referredIds = await fetchReferredIds(spaces ?? []);
 
 // The script is loaded after the storage has been chosen, because it reads the storage as soon as it runs.
@@ -38,6 +41,7 @@ function openEditor(): void {
   // Removes the query string, from which Playground would read an endpoint: a crafted link could send a user's queries to another site.
   history.replaceState(null, '', location.pathname);
 
+  restoreUnsettled();
   takeOverRuns();
   repairSettings();
   repairControls();

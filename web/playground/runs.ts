@@ -3,6 +3,7 @@
  * lines, knows no `@live`, never reconnects, and adds each event to the history.
  */
 
+import { EventList, type ShownEvents } from '../editor-events.js';
 import { sendOnce } from '../editor-mutations.js';
 import { reopenWhileRetryable, type ResultListener, toErrorResult } from '../editor-results.js';
 import { clearNotice, showNotice } from '../editor-status.js';
@@ -21,15 +22,11 @@ interface StartedRun {
   readonly texts: string;
 }
 
-/** Playground creates a text editor for each event, so a long list slows the page down. */
-const maxEvents = 30;
-
 const resumedNotice =
   'The connection was lost, and the subscription has resumed. A subscription to changes continues without a gap.';
 
 const runsBySessionId = new Map<string, StartedRun>();
 const disconnectedSessionIds = new Set<string>();
-let lastResultId = 0;
 
 /** Connects the Play button and its shortcut to the runner of this file. */
 export function takeOverRuns(): void {
@@ -77,7 +74,7 @@ async function runSelectedTab(choice: OperationChoice): Promise<void> {
 
 function listen(request: TabRequest, { sessionId, signal }: Run): Promise<void> {
   const hasEvents = request.delivery === 'events';
-  const events = new EventList({ sessionId, signal });
+  const events = new EventList((shown) => showEvents(sessionId, shown), signal);
   let hasConnected = false;
 
   function onResult(result: unknown): void {
@@ -128,51 +125,28 @@ function clearDisconnection(sessionId: string): void {
 
 /** Shows a result in place of the previous results of a tab. */
 export function showResult(sessionId: string, result: unknown): void {
-  dispatch('SET_RESPONSE', { sessionId, response: createResponse(result) });
+  dispatch('SET_RESPONSE', { sessionId, response: createResponse(result, { id: 'only', time: new Date() }) });
 }
 
-/** The latest events of a subscription. They are rendered once per frame, so that a burst does not block the page. */
-class EventList {
-  readonly #run: Run;
-  readonly #responses: object[] = [];
-  #removedCount = 0;
-  #isRenderDue = false;
+function showEvents(sessionId: string, { events, notice }: ShownEvents): void {
+  const responses = events.map(({ number, receivedAt, result }) =>
+    createResponse(result, { id: String(number), time: receivedAt }),
+  );
+  if (notice !== null) responses.unshift(createResponse({ notice }, { id: 'removed', time: null }));
 
-  constructor(run: Run) {
-    this.#run = run;
-  }
-
-  add(event: unknown): void {
-    this.#responses.push(createResponse(event));
-    if (this.#responses.length > maxEvents) {
-      this.#responses.shift();
-      this.#removedCount += 1;
-    }
-    if (!this.#isRenderDue) requestAnimationFrame(() => this.render());
-    this.#isRenderDue = true;
-  }
-
-  render(): void {
-    const { sessionId, signal } = this.#run;
-    if (!this.#isRenderDue || signal.aborted) return;
-    this.#isRenderDue = false;
-
-    const responses = [...this.#responses];
-    if (this.#removedCount > 0) {
-      const notice = `Earlier events that are not shown: ${this.#removedCount}`;
-      responses.unshift({ ...createResponse({ notice }), resultID: 'removed' });
-    }
-    // Playground has no action that removes one result, so the list is built again.
-    const [first, ...others] = responses;
-    renderOnce(() => {
-      dispatch('SET_RESPONSE', { sessionId, response: first });
-      for (const response of others) dispatch('ADD_RESPONSE', { sessionId, response });
-    });
-  }
+  // Playground has no action that removes one result, so the list is built again.
+  const [first, ...others] = responses;
+  renderOnce(() => {
+    dispatch('SET_RESPONSE', { sessionId, response: first });
+    for (const response of others) dispatch('ADD_RESPONSE', { sessionId, response });
+  });
 }
 
-function createResponse(result: unknown): object {
-  lastResultId += 1;
+/** Playground keeps the text editor of a result for as long as its id stays the same. */
+function createResponse(
+  result: unknown,
+  { id, time }: { readonly id: string; readonly time: Date | null },
+): object {
   // `date` is Playground's name for the text.
-  return { resultID: String(lastResultId), time: new Date(), date: JSON.stringify(result, null, 2) };
+  return { resultID: id, time, date: JSON.stringify(result, null, 2) };
 }

@@ -2,6 +2,8 @@
 
 import { asObject, isObject, parseJson } from '../../src/base/json.js';
 import { clearNotice, showNotice } from '../editor-status.js';
+import { getTokenState } from '../token-store.js';
+import { decodeViewer } from '../viewer.js';
 import { dispatch, intercept } from './library.js';
 import { headersAdvice, type TabRequest, toHeaders } from './request.js';
 
@@ -21,8 +23,16 @@ const settingsWithoutEffect = new Set([
 
 const getSettings = () => asObject(parseJson(window.s.getState().settingsString));
 
-export const getGlobalHeaders = (): TabRequest['headers'] =>
-  toHeaders(getSettings()['request.globalHeaders']) ?? {};
+/** Returns the headers of every request: the token of "View as", and those of the settings. The headers of a tab replace them. */
+export function getGlobalHeaders(): TabRequest['headers'] {
+  const { token } = getTokenState();
+  // The token of a user who has signed in at the console is not sent, because this page would not show that user.
+  const isOfViewer = token !== null && decodeViewer(token) !== null;
+  return {
+    ...(isOfViewer && { authorization: `Bearer ${token}` }),
+    ...toHeaders(getSettings()['request.globalHeaders']),
+  };
+}
 
 export const getCredentials = (): RequestCredentials =>
   getSettings()['request.credentials'] === 'omit' ? 'omit' : 'same-origin';

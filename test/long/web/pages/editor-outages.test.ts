@@ -127,6 +127,53 @@ describe.each([
     },
   );
 
+  test.each([
+    { steps: 'Run, Stop, reload, Run', problem: 'was stopped' },
+    { steps: 'Run, reload, Run', problem: 'got no response' },
+  ])('$steps writes once', async ({ steps, problem }) => {
+    const name = `${path}: ${steps}`;
+    const editor = await open(hire(name), { intercepts: true });
+    const { page, run, seesResult } = editor;
+    const gate = new EventEmitter();
+    await page.route('**/graphql', async (route) => {
+      const isFirstWrite =
+        route.request().postData()?.includes(name) === true && gate.listenerCount('applied') > 0;
+      if (!isFirstWrite) return route.fallback();
+      await route.fetch();
+      gate.emit('applied');
+    });
+    await waitFor('the tab is stored', async () =>
+      String(await page.evaluate('JSON.stringify([localStorage, sessionStorage])')).includes(name),
+    );
+    async function reload(): Promise<void> {
+      await page.reload();
+      await asEditor(editor);
+      await seeText(page, '#root', /addEmployee\(input: \{ name: "\w+: Run/);
+    }
+
+    await Promise.all([once(gate, 'applied'), run()]);
+    if (problem === 'was stopped') await run();
+    await reload();
+    await seeText(page, '#link', new RegExp(`addEmployee ${problem}, but may have been applied`));
+
+    // A dismissed notice stays away, but its key is kept.
+    await page.getByRole('button', { name: 'Dismiss' }).click();
+    await reload();
+    expect(await page.locator('#link').textContent()).not.toContain('may have been applied');
+    const retry = page.waitForRequest((request) => request.postData()?.includes(name) === true);
+    await run();
+    expect((await retry).postDataJSON()).toMatchObject({
+      extensions: { idempotencyKeyAgeMs: expect.any(Number) },
+    });
+    // The gateway refuses a retry that a slow machine sends after more than a minute.
+    await seesResult(new RegExp(`"name": "${name}"|"OUTCOME_UNKNOWN"`));
+    expect(await countEmployees(name)).toBe(1);
+
+    await reload();
+    await run();
+    await waitFor('a further run is a new action', async () => (await countEmployees(name)) === 2);
+  });
+
   test('without a quorum, the page says so, Run, Stop, Run writes once, and a live query recovers', async () => {
     const name = `Patient ${path}`;
     const watcher = await open(liveQuery, { colorScheme: 'dark' });

@@ -1,5 +1,6 @@
-import type { Route } from 'playwright-core';
+import type { Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { asObject } from '../../../../src/base/json.js';
 import { findFreePorts } from '../../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useBrowser, type VisitOptions } from '../../../support/browser/browser.js';
@@ -21,6 +22,10 @@ afterAll(() => gateway?.stop());
 const openGraphiql = async (url = gateway.url, options: VisitOptions = {}) =>
   asGraphiql(await visit(`${url}/graphiql`, options));
 
+/** Resolves to the whole text of the response. The page has only the lines that are in view. */
+const readResponse = (page: Page): Promise<string> =>
+  page.evaluate('__MONACO.editor.getEditors().find((editor) => editor.getRawOptions().readOnly).getValue()');
+
 test('GraphiQL offers its tabs and its run button only when they work', async () => {
   const { page, choose, run, seesResult } = await openGraphiql();
   const held: Route[] = [];
@@ -39,6 +44,32 @@ test('a GraphiQL subscription receives a failover', async () => {
   const graphiql = await openGraphiql();
   await watchLeaderDie(graphiql, { cluster: cluster(), name: 'graphiql' });
   expect(graphiql.socketProtocols).toEqual(['graphql-transport-ws']);
+  expect(await readResponse(graphiql.page)).toMatch(/"ELECTED"[^]*"LOST"[^]*"CURRENT"/);
+});
+
+test('GraphiQL lists the latest 30 events, newest first, but only the newest result of a live query', async () => {
+  const setSalary = (salary: number) =>
+    gateway.ask(`mutation { updateEmployee(input: { id: 1, salary: ${salary} }) { bookmark } }`);
+  const openWith = async (query: string) =>
+    asGraphiql(await visit(`${gateway.url}/graphiql?query=${encodeURIComponent(query)}`));
+  const { employees } = asObject(await gateway.ask('{ employees { changesCursor } }'));
+  const cursor = JSON.stringify(asObject(employees)['changesCursor']);
+  for (let salary = 1; salary <= 32; salary++) await setSalary(salary);
+
+  const events = await openWith(`subscription { employeeChanged(after: ${cursor}) { employee { salary } } }`);
+  await events.run();
+  await events.seesResult(/#32, received at \d\d:\d\d:\d\d/);
+  const text = await readResponse(events.page);
+  const salaries = [...text.matchAll(/"salary": (\d+)/g)].map(([, salary]) => Number(salary));
+  expect(salaries).toEqual(Array.from({ length: 30 }, (_, index) => 32 - index));
+  expect(text).toContain('Earlier events that are not shown: 2');
+
+  const live = await openWith('query @live { employee(id: 1) { salary } }');
+  await live.run();
+  await live.seesResult(/"salary": 32/);
+  await setSalary(33);
+  await live.seesResult(/"salary": 33/);
+  expect(JSON.parse(await readResponse(live.page))).toEqual({ data: { employee: { salary: 33 } } });
 });
 
 test('GraphiQL shows that the gateway is unreachable, and resumes subscriptions after a restart', async () => {
@@ -64,6 +95,9 @@ test('GraphiQL shows that the gateway is unreachable, and resumes subscriptions 
   try {
     await seesResult(new RegExp(`"name": "${successor}"`));
     await seeText(page, '#link', /^$/);
+    await waitFor('the list shows the gap', async () =>
+      /"CURRENT"[^]*has started again[^]*"CURRENT"/.test(await readResponse(page)),
+    );
     await cluster().restart(leader);
   } finally {
     await second.stop();

@@ -1,5 +1,6 @@
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { savePicture, useBrowser } from '../../../support/browser/browser.js';
 import { seeText } from '../../../support/browser/editor-scenario.js';
 import { asGraphiql } from '../../../support/browser/graphiql.js';
@@ -41,6 +42,12 @@ test('the URL of a view shows that view in a new tab, as the user of the tab tha
 
   const editor = await asGraphiql(await first.openTab(`${project.url}/graphiql`));
   await button(editor.page, 'View as: hr').waitFor();
+
+  // Playground stores typed headers, so its tabs must end with the browser tab.
+  const { page: playground } = await first.openTab(`${project.url}/playground`);
+  await button(playground, 'View as: hr').waitFor();
+  await waitFor('the tabs are stored', () => playground.evaluate('"graphql-playground" in sessionStorage'));
+  expect(JSON.stringify(await playground.context().storageState())).not.toContain('graphql-playground');
 
   await button(second.page, /^View as/).click();
   await button(second.page, /^Visitor$/).click();

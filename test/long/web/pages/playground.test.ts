@@ -67,6 +67,29 @@ test('the list of events does not grow without a limit', async () => {
   expect(await page.evaluate('session().responses.size')).toBe(31);
 });
 
+test('an event is labeled with its time of arrival, and not with an age that freezes', async () => {
+  const { employees } = asObject(await gateway.ask('{ employees { changesCursor } }'));
+  const cursor = JSON.stringify(asObject(employees)['changesCursor']);
+  const { page, run, choose, seesResult } = await openPlayground();
+  await retype(page, '');
+  await page.keyboard.insertText(
+    `subscription { employeeChanged(after: ${cursor}) { employee { salary } } }`,
+  );
+  await run();
+  for (const salary of [1, 2, 3]) {
+    await page.clock.setFixedTime(`2030-01-01T0${salary}:00:00Z`);
+    await gateway.ask(`mutation { updateEmployee(input: { id: 1, salary: ${salary} }) { bookmark } }`);
+    await seesResult(new RegExp(`"salary": ${salary}`));
+  }
+  const times = /01:00:00[^]*"salary": 1[^]*02:00:00[^]*"salary": 2[^]*03:00:00[^]*"salary": 3/;
+  await seesResult(times);
+
+  await choose('Add an employee');
+  await choose('List employees');
+  await seesResult(times);
+  expect(await page.locator('#root').innerText()).not.toContain(' ago');
+});
+
 test('what was typed in Playground survives a reload and a link', async () => {
   const editor = await openPlayground();
   const { page } = editor;

@@ -4,10 +4,12 @@ import { join } from 'node:path';
 import { SignJWT } from 'jose';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { savePicture, useBrowser } from '../../../support/browser/browser.js';
 import { employeeRows, showView, untilLoaded } from '../../../support/browser/console-page.js';
 import { seeText } from '../../../support/browser/editor-scenario.js';
 import { asGraphiql } from '../../../support/browser/graphiql.js';
+import { asPlayground } from '../../../support/browser/playground.js';
 import { declareBooks, outputAfter } from '../../../support/processes/edited-project.js';
 import type { Launched } from '../../../support/processes/launched.js';
 import { Place } from '../../../support/processes/place.js';
@@ -139,6 +141,34 @@ describe('in the pages', () => {
     await savePicture(page, 'graphiql-of-a-user');
     await page.getByRole('link', { name: 'Console' }).click();
     expect(await firstRow(page)).toMatch(/hidden$/);
+  });
+
+  test('Playground runs queries and live queries as the viewer, unless a tab has its own token', async () => {
+    const { page, run, seesResult, openTab } = await asPlayground(
+      await open(`${place.url}/playground?query=${salary}`),
+    );
+    await run();
+    await seesResult(/"salary": \d+/);
+    await waitFor('the tab is stored', async () =>
+      String(await page.evaluate('JSON.stringify(localStorage)')).includes(salary),
+    );
+    const reloaded = page.waitForEvent('load');
+    await viewAs(page, 'mallory', ['default']);
+    await reloaded;
+    await run();
+    await seesResult(/"salary": null/);
+
+    const other = await asPlayground(await openTab(`${place.url}/playground?query=query @live ${salary}`));
+    await button(other.page, 'View as: mallory').waitFor();
+    await other.run();
+    await other.seesResult(/"salary": null/);
+
+    const { output: token } = await runToken('--unrestricted');
+    await page.getByText('HTTP Headers').click();
+    await page.locator('.CodeMirror').nth(1).click();
+    await page.keyboard.insertText(JSON.stringify({ Authorization: `Bearer ${token}` }));
+    await run();
+    await seesResult(/"salary": \d+/);
   });
 });
 
