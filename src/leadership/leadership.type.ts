@@ -75,6 +75,13 @@ export class LeadershipChange {
   })
   readonly leaderlessMs!: number | null;
 
+  @Field(() => Int, {
+    nullable: true,
+    description:
+      'For LOST: milliseconds before `at` in which `previousLeader` served no write. Otherwise null.',
+  })
+  readonly unnoticedMs!: number | null;
+
   @Field(() => Boolean, {
     description:
       'True for ELECTED with a new leader or term. False if the gateway has only reconnected to the same leader, ' +

@@ -52,7 +52,8 @@ test.each(['light', 'dark'] as const)('a refusal has its reason at the field (%s
   await page.locator('dialog [name=employeeId]').fill('Ann Berg');
   await page.keyboard.press('Enter');
   const field = page.locator('.form-field', { has: page.locator('[name=employeeId]') });
-  await field.getByText('the row must match spaces.profiles.read (employee: by_hr_or_self)').waitFor();
+  await field.getByText('Nothing was changed. Rules limit which profiles you may see').waitFor();
+  await field.getByText('For your administrator: spaces.profiles.read (employee: by_hr_or_self)').waitFor();
   await savePicture(page, `refused-form-${colorScheme}`);
 });
 

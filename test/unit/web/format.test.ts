@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { formatTimeSpan, formatLag, formatUptime, splitDuration } from '../../../web/console/state/format.js';
-import { truncateMiddle } from '../../../web/console/state/messages.js';
+import { truncateMiddle } from '../../../web/console/state/truncate-middle.js';
 
 test.each([
   [-3, '0 ms'],

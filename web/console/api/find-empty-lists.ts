@@ -1,28 +1,24 @@
-import { buildFirstChildrenQuery, type ChildList } from '../graphql/row-queries.js';
+import { toLiveQueryText } from '../graphql/records.js';
+import { buildFirstChildrenQuery, type ChildList, type FirstChildren } from '../graphql/row-queries.js';
 import { unescapeRowId } from '../state/address.js';
 import { type ConsoleListRequest, buildReadVariable } from '../state/list-request.js';
+import type { InitialRead } from './follow-page.js';
 import { queryGateway } from './query.js';
 
-/** Such a query has about an eighth of the default limits of cost and of fields. */
-const listsPerQuery = 200;
-
-/**
- * Resolves to the names of the lists in which the row of the URL has no children. Never rejects: a list that cannot be read does not count
- * as empty.
- */
+/** Reads the names of the lists in which the row of the URL has no children. Rejects with ApiError, or with the signal's reason. */
 export async function findEmptyLists(
   { space, address }: ConsoleListRequest,
   lists: readonly ChildList[],
   signal: AbortSignal,
-): Promise<ReadonlySet<string>> {
+): Promise<InitialRead<readonly string[], FirstChildren>> {
+  const operation = buildFirstChildrenQuery(space, lists);
   const variables = { id: unescapeRowId(address.row), read: buildReadVariable(address, null) };
-  const emptyNames = new Set<string>();
-  for (let start = 0; start < lists.length; start += listsPerQuery) {
-    const operation = buildFirstChildrenQuery(space, lists.slice(start, start + listsPerQuery));
-    const result = await queryGateway(operation, variables, signal).catch(() => null);
-    for (const [name, page] of Object.entries(result?.children ?? {})) {
-      if (page?.nodes.length === 0) emptyNames.add(name);
-    }
-  }
-  return emptyNames;
+  const result = await queryGateway(operation, variables, signal);
+  const liveQuery = { query: toLiveQueryText(operation), variables };
+  return { value: listEmptyNames(result), liveQuery, toValue: listEmptyNames };
+}
+
+function listEmptyNames({ children }: FirstChildren): readonly string[] {
+  const emptyLists = Object.entries(children ?? {}).filter(([, page]) => page?.nodes.length === 0);
+  return emptyLists.map(([name]) => name);
 }

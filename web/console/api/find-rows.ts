@@ -32,10 +32,10 @@ export interface ReferenceLookup {
 }
 
 /** Completes a shared value that is itself a typed reference, such as the name of an organization. Null if its text is ambiguous. */
-async function completeSharedValue(value: SharedValue): Promise<SharedValue | null> {
+async function completeSharedValue(value: SharedValue, signal?: AbortSignal): Promise<SharedValue | null> {
   if (!value.isTyped) return value;
   try {
-    return { ...value, text: await completeReference(value.field, value.text) };
+    return { ...value, text: await completeReference(value.field, value.text, { signal }) };
   } catch (error) {
     const isAmbiguous = error instanceof ApiError && error.code === 'BAD_USER_INPUT';
     if (isAmbiguous) return null;
@@ -84,7 +84,7 @@ export async function findReferenceCandidates(
   { field, space, text, sharedValues = [] }: ReferenceLookup,
   signal?: AbortSignal,
 ): Promise<ReferenceCandidates> {
-  const completedValues = await Promise.all(sharedValues.map(completeSharedValue));
+  const completedValues = await Promise.all(sharedValues.map((value) => completeSharedValue(value, signal)));
   const sharedFilters = buildSharedFilters(
     space,
     completedValues.filter((value) => value !== null),
@@ -136,14 +136,17 @@ export async function findReferenceCandidates(
 export async function completeReference(
   field: FieldDescription,
   text: string,
-  sharedValues: readonly SharedValue[] = [],
+  {
+    sharedValues = [],
+    signal,
+  }: Pick<ReferenceLookup, 'sharedValues'> & { readonly signal?: AbortSignal | undefined } = {},
 ): Promise<string> {
   // `many` is the plural name of the referenced space, which is unknown if the user may not read that space.
   const space = findKnownSpace(field.relation?.many);
   if (space === undefined || text.trim() === '' || isChoiceText(field, text)) return text;
 
   const lookup = { field, space, text, sharedValues };
-  const candidates = await findReferenceCandidates(lookup);
+  const candidates = await findReferenceCandidates(lookup, signal);
   const matches = selectIntendedRows(lookup, candidates);
   if (matches[0] === undefined) return text;
   if (matches.length === 1) return formatChoiceText(field, space, matches[0]);

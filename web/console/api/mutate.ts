@@ -1,6 +1,6 @@
 import { sleep } from '../../../src/client/time.js';
 import type { MutationRequest } from '../graphql/records.js';
-import { ApiError, createNoResponseError } from '../graphql/response.js';
+import { ApiError, createNoResponseError, createRetryableError } from '../graphql/response.js';
 import { queryGateway } from './query.js';
 
 const retryForMs = 60_000;
@@ -16,7 +16,8 @@ export const getLastBookmark = (): string | null => bookmark;
 
 /**
  * Sends a mutation or a transaction. Retryable errors and missing responses are retried with the same idempotency key,
- * so that the mutation is applied once. Rejects with ApiError, or with the signal's reason.
+ * so that the mutation is applied once. Rejects with ApiError, or with the signal's reason. If the retries end after any attempt that may
+ * have been applied, the code is OUTCOME_UNKNOWN.
  */
 export async function mutate<Payload>(
   {
@@ -27,6 +28,7 @@ export async function mutate<Payload>(
   signal: AbortSignal,
 ): Promise<Payload> {
   const retryUntil = performance.now() + retryForMs;
+  let mayBeApplied = false;
   for (;;) {
     try {
       // Each operation selects the payload of its mutation under the alias `written`.
@@ -35,9 +37,14 @@ export async function mutate<Payload>(
       if (typeof written === 'object' && 'bookmark' in written) bookmark = String(written.bookmark);
       return written;
     } catch (error) {
-      const canRetry = error instanceof ApiError && error.retryable && performance.now() < retryUntil;
+      signal.throwIfAborted();
+      const canRetry = error instanceof ApiError && error.retryable;
       // After a long wait for a sign-in, the user decides whether to send the mutation again.
       if (!canRetry || error.code === 'UNAUTHENTICATED') throw error;
+
+      mayBeApplied ||= error.code === 'NO_RESPONSE' || error.code === 'OUTCOME_UNKNOWN';
+      if (performance.now() >= retryUntil)
+        throw mayBeApplied ? createRetryableError('OUTCOME_UNKNOWN', error.message) : error;
       await sleep(retryDelayMs);
       signal.throwIfAborted();
     }

@@ -3,7 +3,13 @@ import { SignInError } from '../../sign-in-error.js';
 import { buildAuthorizationHeader } from '../../socket-client.js';
 import { fetchWithToken } from '../../token-renewal.js';
 import { type TypedOperation, Ping } from '../graphql/operations.js';
-import { ApiError, type ApiResponse, createNoResponseError, readResponse } from '../graphql/response.js';
+import {
+  ApiError,
+  type ApiResponse,
+  createNoResponseError,
+  createRetryableError,
+  readResponse,
+} from '../graphql/response.js';
 
 export const endpoint = toGatewayUrl('graphql');
 
@@ -70,5 +76,5 @@ async function post<Result>(request: object, { token, signal }: PostOptions): Pr
 /** Returns the error for a request without a response. `message` applies unless the request has waited in vain for a sign-in. */
 export function toRequestError(cause: unknown, message: string): ApiError {
   if (!(cause instanceof SignInError)) return createNoResponseError(message, cause);
-  return new ApiError(cause.message, { code: 'UNAUTHENTICATED', field: null, reason: null, retryable: true });
+  return createRetryableError('UNAUTHENTICATED', cause.message);
 }

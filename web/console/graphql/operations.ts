@@ -102,6 +102,8 @@ export interface LeadershipHistoryEntry {
   readonly term: number;
   readonly at: string;
   readonly leaderlessMs: number | null;
+  /** For how long `previousLeader` had served no write before a LOST entry; null in other entries. */
+  readonly unnoticedMs: number | null;
   /** False in an ELECTED entry if the gateway has only reconnected to the same leader, or reaches it by another route. */
   readonly isElection: boolean;
   /** The node through which the gateway reaches the leader; null for a direct connection. */
@@ -134,7 +136,7 @@ const topologySelection = `{
   }
 }`;
 const changeSelection =
-  '{ shard sequence kind term at leaderlessMs isElection via cause reason leader { name } previousLeader { name } }';
+  '{ shard sequence kind term at leaderlessMs unnoticedMs isElection via cause reason leader { name } previousLeader { name } }';
 
 export const Snapshots: TypedOperation<{ readonly snapshot: Snapshot }, never> = {
   name: 'Snapshots',

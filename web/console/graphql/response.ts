@@ -1,7 +1,7 @@
 /** An error of the gateway, or a missing response. */
 export class ApiError extends Error {
   override readonly name = 'ApiError';
-  /** An error code from docs/errors.md, or `NO_RESPONSE` if the gateway is unreachable. */
+  /** An error code from docs/errors.md, `NO_RESPONSE` if the gateway is unreachable, or `STOPPED` if the user has stopped waiting. */
   readonly code: string;
   /** The path of the invalid argument, such as `input.title`; null if the error is not about an argument. */
   readonly field: string | null;
@@ -101,9 +101,13 @@ function toApiError({ message, extensions = {} }: ResponseError): ApiError {
   return new ApiError(message, { ...facts, errors: argumentErrors });
 }
 
+/** Creates an error of the console itself, after which the request can be sent again. */
+export const createRetryableError = (code: string, message: string): ApiError =>
+  new ApiError(message, { code, field: null, reason: null, retryable: true });
+
 /** Creates the retryable error for a request that got no usable response. */
 export function createNoResponseError(message: string, cause?: unknown): ApiError {
-  const error = new ApiError(message, { code: 'NO_RESPONSE', field: null, reason: null, retryable: true });
+  const error = createRetryableError('NO_RESPONSE', message);
   error.cause = cause;
   return error;
 }

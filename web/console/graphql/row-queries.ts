@@ -80,14 +80,16 @@ export function buildFamilyQuery(
   return { name, text: `query ${name}($id: ID!, $read: ReadOptions) { ${row} ${children} ${tree} }` };
 }
 
-/** Builds the query for the id of the first child in each list. `children` is null if the id does not exist. */
+/** The first child in each list, by the name of the list. `children` is null if the id does not exist. */
+export interface FirstChildren {
+  readonly children: Readonly<Record<string, Pick<ChildRowsPage, 'nodes'> | null>> | null;
+}
+
+/** Builds the query for the id of the first child in each list. */
 export function buildFirstChildrenQuery(
   space: SpaceDescription,
   lists: readonly ChildList[],
-): TypedOperation<
-  { readonly children: Readonly<Record<string, Pick<ChildRowsPage, 'nodes'> | null>> | null },
-  { readonly id: string; readonly read: object }
-> {
+): TypedOperation<FirstChildren, { readonly id: string; readonly read: object }> {
   const selections = lists.map(({ name }) => `${name}(first: 1) { nodes { id } }`);
   const children = `children: ${space.one}(id: $id, read: $read) { ${selections.join(' ')} }`;
   return { name: 'FirstChildren', text: `query FirstChildren($id: ID!, $read: ReadOptions) { ${children} }` };

@@ -23,7 +23,7 @@ function dropRouteChanges(changes: readonly LeadershipHistoryEntry[]): readonly 
 /** Returns when the interval of a change begins. A time without a leader can begin before the gateway has noticed the loss. */
 function findStart(change: LeadershipHistoryEntry, next: LeadershipHistoryEntry | undefined): number {
   const observedAt = Date.parse(change.at);
-  if (change.kind !== 'LOST' || next?.leaderlessMs == null) return observedAt;
+  if (change.kind !== 'LOST' || next?.leaderlessMs == null) return observedAt - (change.unnoticedMs ?? 0);
   return Math.min(observedAt, Date.parse(next.at) - next.leaderlessMs);
 }
 

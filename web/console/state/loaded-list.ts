@@ -27,6 +27,8 @@ export interface LoadedList {
   readonly rows: readonly MarkedRow[];
   /** True if the rows keep their places, because the user has begun to edit. Another request ends the hold. */
   readonly isHeld: boolean;
+  /** The held rows that have only just left the page. Their values are outdated until the restarted query has read them. */
+  readonly unreadIds: readonly string[];
   /** True if the page comes from a live update, not from an action of the user. */
   readonly isUpdate: boolean;
   readonly error: ApiError | null;
@@ -39,6 +41,7 @@ export const nothingLoaded: LoadedList = {
   page: null,
   rows: [],
   isHeld: false,
+  unreadIds: [],
   isUpdate: false,
   error: null,
   restart: null,
@@ -76,13 +79,13 @@ export function reduceResult(
   const { address } = request;
   // With a `before` cursor the end of the page is fixed, so rows move in and out at its start.
   const update = { before: previous.page, after: result, isBackward: address.before !== '', now };
-  const updated = { ...previous, page: result, isUpdate: true };
+  const updated = { ...previous, page: result, isUpdate: true, unreadIds: [] };
   // The only row of a list has no other place to move to.
   if (!previous.isHeld || address.id !== '') return { ...updated, rows: markRows(previous.rows, update) };
 
   const held = { ...updated, rows: holdRows(previous.rows, update, getPageSize(address)) };
-  const areAllRead = listDepartedIds(held, request).every((id) => result.departed?.ids.includes(id));
-  return areAllRead ? held : { ...held, restart: { cause: 'departure' } };
+  const unreadIds = listDepartedIds(held, request).filter((id) => result.departed?.ids.includes(id) !== true);
+  return unreadIds.length === 0 ? held : { ...held, unreadIds, restart: { cause: 'departure' } };
 }
 
 /** Returns the state after the user has saved a cell. The derived fields of the row follow with the next result. */

@@ -1,17 +1,15 @@
 import type {
-  ArchiveState,
   LeadershipHistoryEntry,
   LossCause,
   NodeState,
   NodeSicknessReason,
-  SicknessState,
   Snapshot,
   TopologyState,
 } from '../graphql/operations.js';
 import type { ApiError } from '../graphql/response.js';
-import { describeArchive, findOldestArchive, isArchiveBehind, isArchiveFarBehind } from './archive.js';
-import { formatTimeSpan, formatUptime } from './format.js';
+import { formatTimeSpan } from './format.js';
 import type { LiveState } from './live-state.js';
+import { explainRules } from './rule-sentences.js';
 
 /*
  * The messages with which the console describes the cluster and errors. A topology is the state of one replica set, and a sharded cluster
@@ -118,80 +116,11 @@ export function describeNodeRole({ role, writable }: NodeState): string {
   }
 }
 
-/** Returns the text alternative of the drawing of a replica set. */
-export function describeTopology({ term, nodes }: TopologyState): string {
-  const roles = nodes.map((node) => `${node.name}: ${describeNodeRole(node).toLowerCase()}`);
-  return `Term ${term}. ${roles.join('. ')}. Details are in the tables below.`;
-}
-
 /** The reasons why a node can be sick, which means running but too slow. */
 export const sicknessLabels: Readonly<Record<NodeSicknessReason, string>> = {
   SLOW_DISK: 'slow disk',
   STARVED: 'too little CPU time',
 };
-
-/** The reasons why a sick leader does not resign. */
-const obstacleLabels: Readonly<Record<NonNullable<SicknessState['obstacle']>, string>> = {
-  NO_HEALTHY_MAJORITY: 'the other healthy nodes do not form a majority',
-  ASYNCHRONOUS_WRITES: 'another program has an asynchronous write in flight',
-  COOLDOWN: 'the previous leader has just resigned too',
-};
-
-/** A warning about a sick node, a node that the gateway reaches only through another node (a detour), or an archive that is behind. */
-export interface HealthNotice {
-  /** A few words for the header. */
-  readonly label: string;
-  /** One word, which replaces the label on a narrow screen. */
-  readonly topic: 'Sick' | 'Detour' | 'Archive';
-  readonly explanation: string;
-  /** True if writes are held up, or have had no backup for long. */
-  readonly isSevere: boolean;
-}
-
-export function listHealthNotices(topologies: readonly TopologyState[]): readonly HealthNotice[] {
-  const notices: HealthNotice[] = [];
-  for (const { name, via, health } of topologies.flatMap(({ nodes }) => nodes)) {
-    if (health?.sickness != null) notices.push(describeSickness(name, health.sickness));
-    if (via !== null)
-      notices.push({
-        label: `Detour to ${name} through ${via}`,
-        topic: 'Detour',
-        explanation: `This gateway has no direct connection to ${name}. Its requests go through ${via}.`,
-        isSevere: false,
-      });
-  }
-
-  // One process archives all shards, so one notice is enough.
-  const archive = findOldestArchive(topologies);
-  if (archive !== null && isArchiveBehind(archive)) notices.push(describeLateArchive(archive));
-  return notices;
-}
-
-function describeLateArchive(archive: ArchiveState): HealthNotice {
-  const label = describeArchive(archive);
-  const advice = archive.isRunning
-    ? 'If the age keeps growing, read the output of employee-gateway archive.'
-    : 'Start employee-gateway archive.';
-  return {
-    label,
-    topic: 'Archive',
-    explanation: `${label}. Newer writes have no backup. ${advice}`,
-    isSevere: isArchiveFarBehind(archive),
-  };
-}
-
-/** Builds the warning about a sick node. `obstacle` is null unless the node is a leader that cannot resign. */
-function describeSickness(name: string, { reason, seconds, obstacle }: SicknessState): HealthNotice {
-  const label = `${name} is sick: ${sicknessLabels[reason]}`;
-  const explanation = `${name} has been sick for ${formatUptime(seconds)}: ${sicknessLabels[reason]}.`;
-  if (obstacle === null) return { label, topic: 'Sick', explanation, isSevere: false };
-  return {
-    label,
-    topic: 'Sick',
-    explanation: `${explanation} It stays the leader, because ${obstacleLabels[obstacle]}.`,
-    isSevere: true,
-  };
-}
 
 /** Says how the gateway reaches the leader. `via` is the node in between, or null. */
 export const describeLeaderRoute = (via: string | null): string =>
@@ -241,18 +170,22 @@ const rowErrorPattern = /^(?<rowType>\w+)_(?<rowProblem>CHANGED|EXISTS|IN_USE|NO
 /** Matches the details at the end of an IN_USE message: `, or to a row that would be removed with it`, or `: see employees`. */
 const inUseDetailsPattern = /(, or to|: see) .*/;
 
-/** Captures which rules a refused row must match, without the advice on how to declare these rules. */
-const ruleRequirementsPattern = /row-level rule(: .*?)(?:; update: .*)?$/;
+/** Matches the messages of the gateway about a request that has waited in vain for a leader, or for its reply. */
+const outagePattern = /^(?:No leader|No reply|There is no leader|The deadline (?:passed|of the operation))/;
+
+/** Replaces the gateway's message about an outage with plain words. Returns any other message unchanged. */
+export function rewordOutage(message: string): string {
+  if (!outagePattern.test(message)) return message;
+  return `The database is unavailable${message.includes('disk is full') ? ', because a disk is full' : ''}`;
+}
 
 /** Returns a message for the user that says what went wrong, and what to do. */
 export function describeError({ code, message, reason }: ApiError): string {
   const { rowType = '', rowProblem } = rowErrorPattern.exec(code)?.groups ?? {};
   const thisRow = `This ${rowType.toLowerCase().replaceAll('_', ' ')}`;
 
-  if (code.endsWith('_FORBIDDEN')) {
-    const requirements = ruleRequirementsPattern.exec(message)?.[1] ?? '';
-    return `You are not allowed to make this change${requirements.replaceAll(' it must ', ' the row must ')}. Nothing was changed.`;
-  }
+  if (code.endsWith('_FORBIDDEN'))
+    return `You are not allowed to make this change. Nothing was changed.${explainRules(message)}`;
 
   switch (rowProblem ?? code) {
     case 'CHANGED':
@@ -268,9 +201,9 @@ export function describeError({ code, message, reason }: ApiError): string {
     case 'NO_RESPONSE':
       return 'Gateway unreachable.';
     case 'CLUSTER_UNAVAILABLE':
-      return `${message}.`;
+      return `${rewordOutage(message)}. Try again later.`;
     case 'OUTCOME_UNKNOWN':
-      return 'The outcome is unknown. Try again: the change is applied only once.';
+      return 'The change may have been saved, but it was not confirmed. Try again: it is applied only once.';
     case 'OVERLOADED':
       return 'The gateway is overloaded. Nothing was changed.';
     case 'FORBIDDEN':
@@ -294,7 +227,7 @@ export function describeError({ code, message, reason }: ApiError): string {
 
 const interruptionsByCode: Readonly<Record<string, string>> = {
   NO_RESPONSE: 'no connection',
-  CLUSTER_UNAVAILABLE: 'no node responds',
+  CLUSTER_UNAVAILABLE: 'the database is unavailable',
   CHANGES_NOT_RECORDED: 'changes are not recorded',
   NOT_AVAILABLE: 'changes are not recorded',
   NODE_OUTDATED: 'a node is outdated',
@@ -319,16 +252,4 @@ export function truncateEnd(text: string): string {
   // Unlike `slice`, the pattern counts code points, so it never splits a surrogate pair.
   const prefix = /^.{0,100}/su.exec(text)?.[0] ?? '';
   return prefix === text ? text : `${prefix.trimEnd()}…`;
-}
-
-/** Replaces the middle of a long name with an ellipsis. The end is kept, because node names usually differ there. */
-export function truncateMiddle(text: string, maxLength: number): string {
-  const characters = Array.from(text);
-  if (characters.length <= maxLength) return text;
-
-  const keptLength = maxLength - '…'.length;
-  const tailLength = Math.floor(keptLength / 2);
-  const head = characters.slice(0, keptLength - tailLength).join('');
-  const tail = characters.slice(-tailLength).join('');
-  return `${head}…${tail}`;
 }

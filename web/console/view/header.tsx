@@ -17,13 +17,13 @@ import {
 } from '../state/messages.js';
 import { Button } from './button.js';
 import { dropDrafts, signOut } from './drafts.js';
-import { HealthLabels } from './health-labels.js';
 import { useIsPageServed, useNow, useToken } from './hooks.js';
 import { lazy } from './lazy.js';
 import { ProjectHeading } from './project-heading.js';
 import { Tabs } from './tabs.js';
 
 const Account = lazy(async () => (await import('./sign-in/account.js')).Account);
+const HealthLabels = lazy(async () => (await import('./health-labels.js')).HealthLabels);
 
 export type ConsoleTab = 'data' | 'tasks' | 'cluster';
 
@@ -51,7 +51,8 @@ export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations 
   if (showsCluster || seesOperations) tabs.push('cluster');
   const { tone, headline } = describeClusterStatus(live);
   const problems = listDeclarationProblems(live);
-  const lacksQuorum = live.snapshot?.topologies.every(hasQuorum) === false;
+  const topologies = live.snapshot?.topologies ?? [];
+  const lacksQuorum = !topologies.every(hasQuorum);
 
   return (
     <header class={isCluster ? 'top' : 'top compact'} data-no-quorum={lacksQuorum || undefined}>
@@ -84,13 +85,19 @@ export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations 
             <p class="muted">{describeClusterDetails(live)}</p>
           )}
           {live.link !== 'lost' && live.writeOutage === null && <LastFailover live={live} />}
-          {live.link === 'live' && <HealthLabels topologies={live.snapshot?.topologies ?? []} />}
+          {live.link === 'live' && topologies.some(mayNeedHealthLabel) && (
+            <HealthLabels topologies={topologies} />
+          )}
         </div>
       )}
       {problems.length > 0 && <DeclarationProblems problems={problems} />}
     </header>
   );
 }
+
+/** False for a healthy replica set without an archive, whose first view need not load the labels. */
+const mayNeedHealthLabel = ({ archive, nodes }: TopologyState): boolean =>
+  archive !== null || nodes.some(({ via, health }) => via !== null || health?.sickness != null);
 
 /** GraphiQL stays in this tab, because only this tab has the token that GraphiQL shares with the console. */
 const otherPages = [

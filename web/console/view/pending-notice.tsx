@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import { formatTimeSpan } from '../state/format.js';
 import type { LiveState } from '../state/live-state.js';
 import { describeOutage, formatReasonAsSentence } from '../state/messages.js';
+import { Button } from './button.js';
 import { useNow } from './hooks.js';
 
 /** The delay before the notice appears. It is long enough for the debounce of typing plus a fast request. */
@@ -11,10 +12,12 @@ const refreshIntervalMs = 100;
 interface Props {
   readonly live: LiveState;
   readonly action: 'Loading' | `Saving${string}` | 'Removing';
+  /** Adds a button that stops the wait. */
+  readonly onStop?: () => void;
 }
 
 /** Shows why a request is pending, and for how long. */
-export function PendingNotice({ live, action }: Props) {
+export function PendingNotice({ live, action, onStop }: Props) {
   const [mountedAt] = useState(Date.now);
   const elapsedMs = useNow(refreshIntervalMs) - mountedAt;
   if (elapsedMs < delayMs) return null;
@@ -26,6 +29,11 @@ export function PendingNotice({ live, action }: Props) {
       <span class="elapsed" aria-hidden="true">
         {formatTimeSpan(elapsedMs)}
       </span>
+      {onStop !== undefined && (
+        <Button kind="small" onPress={onStop}>
+          Stop waiting
+        </Button>
+      )}
     </p>
   );
 }

@@ -1,3 +1,4 @@
+import { EventEmitter, once } from 'node:events';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { savePicture, useBrowser, type VisitOptions } from '../../../support/browser/browser.js';
@@ -371,6 +372,39 @@ test('a player whom another user has moved is put in only after the user has see
   await press(page, 'Take out stored player 4');
   await save(page);
   expect(await read()).toMatchObject({ player: { teamId: null } });
+});
+
+test('Enter before the suggestions have arrived puts in the only match, never guesses, and Save waits for it', async () => {
+  await gateway.ask(`mutation {
+    a: addPlayer(input: { name: "Eva" }) { bookmark }
+    b: addPlayer(input: { name: "Evelyn" }) { bookmark }
+    c: addPlayer(input: { name: "Flo" }) { bookmark }
+  }`);
+  const page = await open('teams&row=3', { intercepts: true });
+  await press(page, 'Change players');
+  const input = page.getByLabel('Put in an existing player');
+  await input.pressSequentially('Zed\n');
+  await page.getByText('“Zed” was not put in. No other player matches.').waitFor();
+  await input.clear();
+  await input.pressSequentially('Ev\n');
+  await page.getByText('“Ev” was not put in. Choose one from the list.').waitFor();
+  await options(page).toHaveLength(2);
+  await savePicture(page, 'forms-put-in-ambiguous');
+  await input.clear();
+
+  const events = new EventEmitter();
+  const released = once(events, 'release');
+  await page.route('**/graphql', async (route) => {
+    await released;
+    return route.continue();
+  });
+  await input.pressSequentially('Evel\nFlo\n');
+  await page.getByRole('button', { name: 'Save', exact: true }).press('Enter');
+  events.emit('release');
+  await page.getByText('Put in: 2 players (Evelyn, Flo)').waitFor();
+  expect(await gateway.ask('{ team(id: 3) { players { nodes { name } } } }')).toEqual({
+    team: { players: { nodes: [{ name: 'Evelyn' }, { name: 'Flo' }] } },
+  });
 });
 
 test('an abandoned version does not return in the next edit', async () => {

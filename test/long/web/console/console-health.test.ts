@@ -77,3 +77,11 @@ test('the console shows the age of the archive, and warns when the archive has s
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(375);
   await savePicture(page, 'archive-stopped');
 });
+
+test('the stopwatch of an outage includes the time before the loss was noticed', async () => {
+  const { page } = await visit(`${gateway.url}/#view=cluster`);
+  await untilLeader(page);
+  gateway.replicaSet.loseLeader({ cause: 'silent', unnoticedMs: 2 * 3_600_000 });
+  await page.getByTestId('no-leader').getByText('no leader for 2 h').waitFor();
+  await page.getByTestId('leaderless-time').getByText('2 h').waitFor();
+});

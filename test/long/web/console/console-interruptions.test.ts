@@ -37,3 +37,30 @@ test('while its live query ends with an error, the list says so', async () => {
   isFailing = false;
   await untilFeed(page, 'Live');
 });
+
+test('when an outage ends, the list reads again without its pause', async () => {
+  const gateway = await startOnFakeNodes();
+  onTestFinished(() => gateway.stop());
+  // The long pause after a refused read never ends.
+  const script = `{
+    const original = window.setTimeout;
+    window.setTimeout = (run, delayMs, ...args) => original(run, delayMs > 5_000 ? 3_600_000 : delayMs, ...args);
+  }`;
+  const { page } = await open(gateway.url, { intercepts: true, script });
+  await untilFeed(page, 'Live');
+  let isFailing = true;
+  await page.route('**/write-status.json', (route) =>
+    route.fulfill({ json: { writable: isFailing ? 'none' : 'all' } }),
+  );
+  await page.route('**/graphql', (route) => {
+    if (!isFailing) return route.continue();
+    return route.fulfill({
+      json: { errors: [{ message: 'Refused', extensions: { code: 'NOT_AVAILABLE' } }] },
+    });
+  });
+  await page.reload();
+  await page.getByTestId('link').getByText('Writes blocked').waitFor();
+  await page.getByRole('alert').getByText('Refused').waitFor();
+  isFailing = false;
+  await untilFeed(page, 'Live');
+});

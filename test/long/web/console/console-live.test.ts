@@ -1,3 +1,4 @@
+import { EventEmitter, once } from 'node:events';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
@@ -210,6 +211,27 @@ test('a saved value that is set back at once is not shown', async () => {
     return route.fulfill({ response });
   });
   await editCell(page, ['1', 'pay', '11']);
+  await untilFresh(page, active);
+});
+
+test('a row that has just left the page shows no old value while it is read again', async () => {
+  const page = await open(active, { intercepts: true });
+  await editCell(page, ['1', 'pay', '11']);
+  await cell(page, '1', 'total').getByText('12').waitFor();
+
+  const events = new EventEmitter();
+  const released = once(events, 'release');
+  await page.route('**/graphql', async (route) => {
+    if (route.request().postData()?.includes('"departed"')) await released;
+    return route.continue();
+  });
+  await write(`members:update(2, {{'=', 3, 'LEFT'}, {'=', 4, 77}})`);
+  await page.locator('tr.left[data-id="2"]').waitFor();
+  expect(await cell(page, '2', 'pay').innerText()).toBe('');
+  expect(await cell(page, '2', 'status').innerText()).toBe('');
+
+  events.emit('release');
+  await cell(page, '2', 'pay').getByText('77').waitFor();
   await untilFresh(page, active);
 });
 

@@ -155,13 +155,13 @@ describe('Enter before the suggestions of a reference have arrived', () => {
   });
 });
 
-test('a reference says that its search has failed, and suggests rows again afterwards', async () => {
+test('a reference says why its search has failed, and suggests rows again afterwards', async () => {
   const page = await open('employees&edit=3', { intercepts: true, forgives: /ERR_FAILED/ });
   const department = page.locator('dialog [name=departmentId]');
   await department.waitFor();
   await page.route('**/*', (route) => route.abort());
   await department.fill('Eng');
-  await dialog(page).getByText('The search has failed.').waitFor();
+  await dialog(page).getByText('Cannot search. Gateway unreachable.').waitFor();
   await page.unroute('**/*');
   await department.fill('Engi');
   await page.getByRole('option', { name: 'Engineering' }).waitFor();

@@ -113,7 +113,7 @@ test('the tab Schema of Playground shows and downloads the text of the gateway',
   expect(await page.evaluate('caches.keys()')).toEqual([]);
 });
 
-test('the page of a row with many lists begins with those that have rows', async () => {
+test('the page of a row with many lists begins with those that have rows, and follows other users', async () => {
   await gateway.ask('mutation { addBkRecord(input: { title: "Late", organizationId: 1 }) { bookmark } }');
   const { page } = await open(`${gateway.url}/#space=organizations&row=1`);
   await page.getByRole('region', { name: 'Bk records' }).getByText('Late').waitFor();
@@ -121,6 +121,19 @@ test('the page of a row with many lists begins with those that have rows', async
 
   await page.getByText('Empty lists (44)').click();
   await page.getByRole('link', { name: 'Add ac record' }).waitFor();
+
+  const { addAcRecord } = Object(
+    await gateway.ask(
+      'mutation { addAcRecord(input: { title: "Foreign", organizationId: 1 }) { acRecord { id } } }',
+    ),
+  );
+  await page.getByText('Empty lists (43)').waitFor();
+  await page.getByRole('region', { name: 'Ac records' }).getByText('Foreign').waitFor();
+  await gateway.ask(`mutation { removeAcRecord(input: { id: ${addAcRecord.acRecord.id} }) { bookmark } }`);
+  await page.getByText('Empty lists (44)').waitFor();
+  // A page that only polls would say so.
+  await page.getByText('Not live').waitFor({ state: 'detached' });
+
   await page.getByRole('searchbox', { name: 'Find a list' }).fill('ad rec');
   await page.getByText('Empty lists').waitFor({ state: 'detached' });
   await page.getByRole('link', { name: 'Add ad record' }).waitFor();

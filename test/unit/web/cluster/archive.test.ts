@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { listHealthNotices } from '../../../../web/console/state/messages.js';
+import { listHealthNotices } from '../../../../web/console/state/health-notices.js';
 import { topology } from './cluster-fixtures.js';
 
 const withArchive = (ageSeconds: number, isRunning: boolean) =>

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Abilities } from '../../../fetch-spaces.js';
-import { type LiveState, selectShardState } from '../../state/live-state.js';
+import type { LiveState } from '../../state/live-state.js';
+import { selectShardState } from '../../state/shard-state.js';
 import '../../style/cluster.css';
 import { LeadershipPanel } from './leadership-panel.js';
 import { OperationsPanel } from './operations-panel.js';

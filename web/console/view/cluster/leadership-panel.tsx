@@ -2,7 +2,8 @@ import type { LeadershipHistoryEntry } from '../../graphql/operations.js';
 import { formatTimeSpan, formatTime, splitDuration } from '../../state/format.js';
 import { toLeaderIntervals, chooseTimelineSpanMs, layOutTimeline } from '../../state/leader-intervals.js';
 import { findLastLeaderlessInterval } from '../../state/leaderless-interval.js';
-import { findLeaderlessStart, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
+import type { LiveState } from '../../state/live-state.js';
+import { findLeaderlessStart, type ShardSnapshot } from '../../state/shard-state.js';
 import { describeCause, describeLeaderRoute, isPlannedCause } from '../../state/messages.js';
 import { useNow } from '../hooks.js';
 

@@ -1,7 +1,7 @@
 import type { NodeProcessAction, LocalNodeInfo } from '../../api/local-nodes.js';
 import type { NodeState } from '../../graphql/operations.js';
 import { formatTime, formatUptime } from '../../state/format.js';
-import type { ShardSnapshot } from '../../state/live-state.js';
+import type { ShardSnapshot } from '../../state/shard-state.js';
 import { describeLeaderRoute, describeNodeRole, sicknessLabels } from '../../state/messages.js';
 import { Button } from '../button.js';
 

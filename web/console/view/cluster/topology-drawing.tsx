@@ -1,6 +1,7 @@
 import type { NodeState, TopologyState } from '../../graphql/operations.js';
 import { formatLag } from '../../state/format.js';
-import { describeTopology, describeNodeRole, truncateMiddle } from '../../state/messages.js';
+import { describeNodeRole } from '../../state/messages.js';
+import { truncateMiddle } from '../../state/truncate-middle.js';
 import {
   type Canvas,
   type Point,
@@ -149,4 +150,10 @@ function formatNodeCaption(node: NodeState, boxWidth: number): string {
 
   const isTermKnown = node.reachable && node.term !== null;
   return isTermKnown && hasRoomForDetails ? `${role} · term ${node.term}` : role;
+}
+
+/** Returns the text alternative of the drawing of a replica set. */
+function describeTopology({ term, nodes }: TopologyState): string {
+  const roles = nodes.map((node) => `${node.name}: ${describeNodeRole(node).toLowerCase()}`);
+  return `Term ${term}. ${roles.join('. ')}. Details are in the tables below.`;
 }

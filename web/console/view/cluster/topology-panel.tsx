@@ -4,8 +4,10 @@ import { queryGateway } from '../../api/query.js';
 import { type ArchiveState, type NodeState, TransferLeadership } from '../../graphql/operations.js';
 import { ApiError } from '../../graphql/response.js';
 import { describeArchive, isArchiveBehind } from '../../state/archive.js';
-import { findLeaderlessStart, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
-import { describeError, listHealthNotices } from '../../state/messages.js';
+import { listHealthNotices } from '../../state/health-notices.js';
+import type { LiveState } from '../../state/live-state.js';
+import { findLeaderlessStart, type ShardSnapshot } from '../../state/shard-state.js';
+import { describeError } from '../../state/messages.js';
 import { findDeviatingNodes } from '../../state/releases.js';
 import { NoLeaderNotice } from './no-leader-notice.js';
 import { DeviationNotice, type NodeActions, NodeTable } from './node-table.js';
@@ -136,6 +138,8 @@ function useNodeActions(
 }
 
 function describeActionFailure(error: unknown): string {
-  if (error instanceof ApiError) return describeError(error);
+  // An operator needs the details of an outage.
+  if (error instanceof ApiError)
+    return error.code === 'CLUSTER_UNAVAILABLE' ? `${error.message}.` : describeError(error);
   return String(error).replace(/^Error: /, '');
 }

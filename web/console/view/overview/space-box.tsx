@@ -1,6 +1,6 @@
 import { camelCaseToTitle, type FieldDescription } from '../../../spaces.js';
 import { formatCountWithNoun } from '../../state/format.js';
-import { truncateMiddle } from '../../state/messages.js';
+import { truncateMiddle } from '../../state/truncate-middle.js';
 import { type SpaceBoxLayout, getLeftEdge, lineHeight, titleHeight } from '../../state/relations-layout.js';
 import { formatFieldTitle } from '../../state/values.js';
 

@@ -87,7 +87,13 @@ export function RecordTable({ space, address, columns, selection, records }: Pro
         <TableHead grid={grid} />
         <tbody>
           {records.rows.map((markedRow) => (
-            <TableRow key={markedRow.row.id} {...markedRow} row={withDenials(markedRow.row)} grid={grid} />
+            <TableRow
+              key={markedRow.row.id}
+              {...markedRow}
+              row={withDenials(markedRow.row)}
+              isUnread={records.unreadIds.includes(markedRow.row.id)}
+              grid={grid}
+            />
           ))}
         </tbody>
       </table>

@@ -80,7 +80,8 @@ export function RecordsPanel(props: Props) {
 
   function renderView() {
     const viewProps = { spaces, space, address };
-    if (view === 'row') return <RowPage {...viewProps} onActivity={setActivity} />;
+    if (view === 'row')
+      return <RowPage {...viewProps} restartCount={restartCount} onActivity={setActivity} />;
     if (view === 'groups') {
       return (
         <GroupsPanel

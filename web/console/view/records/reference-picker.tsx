@@ -2,6 +2,8 @@ import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { SpaceDescription } from '../../../spaces.js';
 import type { ReferenceLookup } from '../../api/find-rows.js';
 import type { ApiRow } from '../../graphql/records.js';
+import { ApiError } from '../../graphql/response.js';
+import { describeError } from '../../state/messages.js';
 import { isChoiceText, selectExactMatches, formatChoiceText } from '../../state/references.js';
 import { formatRowName } from '../../state/values.js';
 import { lazy } from '../lazy.js';
@@ -35,7 +37,7 @@ export function ReferencePicker({
   const lookup = { field, space, text: value, sharedValues };
   const picker = usePickerState(lookup, { onInput, isOffered });
   const { isOpen, result, activeIndex } = picker;
-  const hasFailed = isOpen && result === 'failed';
+  const hasFailed = isOpen && result instanceof ApiError;
 
   // The error message for an ambiguous text tells the user to choose from the list, so the list must be open.
   const isInvalid = attributes['aria-invalid'];
@@ -64,10 +66,10 @@ export function ReferencePicker({
         onInput={({ currentTarget }) => picker.typeText(currentTarget.value)}
       />
       <span class={hasFailed ? 'chosen-row failed' : 'chosen-row'} aria-live="polite">
-        {hasFailed ? 'The search has failed.' : describeMatchedRow(lookup, result)}
+        {hasFailed ? `Cannot search. ${describeError(result)}` : describeMatchedRow(lookup, result)}
       </span>
       {/* The list is loaded on demand, which could fail for good after a failed search. */}
-      {isOpen && result !== 'pending' && result !== 'failed' && (
+      {isOpen && result !== 'pending' && !hasFailed && (
         <SuggestionList
           id={listId}
           anchor={input.current}
@@ -180,13 +182,13 @@ function findOnlyCompletion({ isOpen, isUnverifiedText, suggestions }: PickerSta
 
 /** Returns the rows that were found. A row whose id is the text comes first. */
 function listSuggestions(result: RowLookupResult): readonly ApiRow[] {
-  if (result === 'pending' || result === 'failed') return [];
+  if (result === 'pending' || result instanceof ApiError) return [];
   return result.withId === undefined ? result.others : [result.withId, ...result.others];
 }
 
 /** Names the row that the text identifies. Returns '' if there is not exactly one such row, and null without a result. */
 function describeMatchedRow(lookup: ReferenceLookup, result: RowLookupResult): string | null {
-  if (result === 'pending' || result === 'failed') return null;
+  if (result === 'pending' || result instanceof ApiError) return null;
   const { field, space, text } = lookup;
   const [row, ...otherRows] = selectExactMatches(lookup, result);
   if (row === undefined || otherRows.length > 0) return '';

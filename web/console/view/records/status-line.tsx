@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 import { type ConsoleAddress, serializeSearchAndFilter } from '../../state/address.js';
 import type { LiveState } from '../../state/live-state.js';
+import { describeOutage } from '../../state/messages.js';
 import { PendingNotice } from '../pending-notice.js';
 import { FeedStatus } from './feed-status.js';
 import type { RecordsState } from './use-records.js';
@@ -38,12 +39,13 @@ interface Props {
 /** The line for the messages that come and go. It is always there and has a fixed height, so a message moves nothing. */
 export function StatusLine({ address, live, list, activity, status, children }: Props) {
   const isLoading = list?.isLoading ?? activity.isLoading;
+  const rowInterruption = describeOutage(live) ?? activity.interruption;
   return (
     <div class="status-line">
       {children}
       {list !== null && <FeedStatus live={live} records={list} />}
-      {list === null && activity.interruption !== null && (
-        <span class="feed interrupted">Not live: {activity.interruption}</span>
+      {list === null && rowInterruption !== null && (
+        <span class="feed interrupted">Not live: {rowInterruption}</span>
       )}
       <p class="muted success" role="status">
         {status}

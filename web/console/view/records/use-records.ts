@@ -22,7 +22,7 @@ import { typingPauseMs } from './use-row-lookup.js';
  * page number. A row that a live update affects gets a mark for a few seconds: `new`, `changed` or `gone`.
  */
 
-export interface RecordsState extends Pick<LoadedList, 'page' | 'rows' | 'isUpdate' | 'error'> {
+export interface RecordsState extends Pick<LoadedList, 'page' | 'rows' | 'unreadIds' | 'isUpdate' | 'error'> {
   readonly isLoading: boolean;
   /** True while `page` is still that of another search text or filter. */
   readonly hasFormerFilter: boolean;

@@ -2,11 +2,12 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { LiveState } from '../../state/live-state.js';
 
 /**
- * Returns a number that grows whenever the live updates of a list should restart:
+ * Returns a number that grows whenever the live updates of a view should restart:
  * - after an election or a reconnect, because another node may answer then;
+ * - after an outage, because a failed read is otherwise repeated only after a pause;
  * - when the browser tab is hidden or shown, because a hidden tab gets no updates.
  */
-export function useRestartCount({ link, snapshot }: LiveState): number {
+export function useRestartCount({ link, snapshot, writeOutage }: LiveState): number {
   const [restartCount, setRestartCount] = useState(0);
   const restart = () => setRestartCount((count) => count + 1);
 
@@ -24,6 +25,9 @@ export function useRestartCount({ link, snapshot }: LiveState): number {
     if (canReachLeader && !isFirstConnection.current) restart();
     if (link !== 'connecting') isFirstConnection.current = false;
   }, [leaderNames, link]);
+
+  // The cleanup runs when the outage ends.
+  useEffect(() => (writeOutage === null ? undefined : restart), [writeOutage]);
 
   return restartCount;
 }

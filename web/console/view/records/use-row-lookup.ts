@@ -1,11 +1,12 @@
 import { useEffect, useState } from 'preact/hooks';
 import { findReferenceCandidates, type ReferenceLookup } from '../../api/find-rows.js';
+import { ApiError } from '../../graphql/response.js';
 import type { ReferenceCandidates } from '../../state/references.js';
 
 /** How long typing must pause before a query is sent, so that there is about one query per word, not per letter. */
 export const typingPauseMs = 250;
 
-export type RowLookupResult = ReferenceCandidates | 'failed' | 'pending';
+export type RowLookupResult = ReferenceCandidates | ApiError | 'pending';
 
 /**
  * Searches for the rows that match a typed text. Returns `pending` until the result for the current text arrives,
@@ -26,8 +27,10 @@ export function useRowLookup(lookup: ReferenceLookup | null): RowLookupResult {
       try {
         const result = await findReferenceCandidates(lookup, controller.signal);
         setLastResponse({ key, result });
-      } catch {
-        if (!controller.signal.aborted) setLastResponse({ key, result: 'failed' });
+      } catch (error) {
+        if (controller.signal.aborted) return;
+        if (!(error instanceof ApiError)) throw error;
+        setLastResponse({ key, result: error });
       }
     };
 

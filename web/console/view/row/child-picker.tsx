@@ -1,4 +1,4 @@
-import { useEffect, useId, useLayoutEffect, useState } from 'preact/hooks';
+import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { camelCaseToWords, type FieldDescription } from '../../../spaces.js';
 import { findKnownSpace } from '../../api/known-spaces.js';
 import { readAncestors } from '../../api/read-family.js';
@@ -7,6 +7,7 @@ import type { ChildList } from '../../graphql/row-queries.js';
 import type { FamilyForm } from '../../state/child-forms.js';
 import { type ChosenRow, listSharedValues } from '../../state/shared-values.js';
 import { ReferencePicker } from '../records/reference-picker.js';
+import { useEnteredTexts } from './use-entered-texts.js';
 
 interface Props {
   readonly family: FamilyForm;
@@ -18,7 +19,12 @@ interface Props {
 export function ChildPicker({ family, list, onChoose }: Props) {
   const inputId = useId();
   const [text, setText] = useState('');
+  const [problem, setProblem] = useState<string | null>(null);
   const cyclicIds = useCyclicIds(family, list);
+  const container = useRef<HTMLDivElement>(null);
+  // The picker handles a key first, and can choose a row before this component renders again.
+  const unchosenText = useRef('');
+  const enter = useEnteredTexts(container, { isOffered, onChoose, onRefuse: showProblem });
 
   // A chosen row appears above the input, and could push the input under the footer.
   useLayoutEffect(() => {
@@ -31,6 +37,7 @@ export function ChildPicker({ family, list, onChoose }: Props) {
 
   const textId: FieldDescription = { ...list.reference, input: 'text', values: null };
   const idField = space.fields.find(({ name }) => name === 'id') ?? textId;
+  const sharedValues = listSharedValues(family, list.reference);
 
   function isOffered(row: ApiRow): boolean {
     const isChild = String(getCellValue(row, list.reference)) === family.form.row?.id;
@@ -38,18 +45,40 @@ export function ChildPicker({ family, list, onChoose }: Props) {
     return !isChild && !isInForm && !cyclicIds.includes(row.id);
   }
 
+  function changeText(newText: string): void {
+    unchosenText.current = newText;
+    setText(newText);
+  }
+
   function handleInput(typedText: string, chosen?: ChosenRow): void {
-    setText(chosen === undefined ? typedText : '');
+    setProblem(null);
+    changeText(chosen === undefined ? typedText : '');
     if (chosen !== undefined) onChoose(chosen.row);
   }
 
+  function showProblem(message: string, refusedText: string): void {
+    setProblem(message);
+    const isInputIdle = document.activeElement?.id === inputId && unchosenText.current === '';
+    if (isInputIdle) changeText(refusedText);
+  }
+
+  const handleKey = (event: KeyboardEvent): void => {
+    if (event.key !== 'Enter' || event.isComposing) return;
+    // Enter would save the form.
+    event.preventDefault();
+    if (unchosenText.current.trim() === '') return;
+    setProblem(null);
+    enter({ field: idField, space, text: unchosenText.current, sharedValues });
+    changeText('');
+  };
+
   return (
     <div
+      ref={container}
       class="field child-picker"
-      // Enter would save the form.
-      onKeyDown={(event) => event.key === 'Enter' && event.preventDefault()}
+      onKeyDown={handleKey}
       // A text that stays would look as if it were saved.
-      onFocusOut={() => setText('')}
+      onFocusOut={() => changeText('')}
     >
       <label for={inputId}>Put in an existing {camelCaseToWords(space.one)}</label>
       <ReferencePicker
@@ -57,13 +86,18 @@ export function ChildPicker({ family, list, onChoose }: Props) {
         name={`${list.name}.putIn`}
         field={idField}
         space={space}
-        sharedValues={listSharedValues(family, list.reference)}
+        sharedValues={sharedValues}
         isOffered={isOffered}
         value={text}
         placeholder="Search, and choose from the list"
-        aria-invalid={false}
+        aria-invalid={problem !== null}
         onInput={handleInput}
       />
+      {problem !== null && (
+        <p class="field-problem" role="alert">
+          {problem}
+        </p>
+      )}
     </div>
   );
 }

@@ -39,7 +39,7 @@ export async function completeFormReferences(family: FamilyForm): Promise<Comple
 
       try {
         const sharedValues = listSharedValues({ space, form }, field);
-        const text = await completeReference(field, edit.text, sharedValues);
+        const text = await completeReference(field, edit.text, { sharedValues });
         completedEdits[field.name] = { ...edit, text };
       } catch (error) {
         const isAmbiguous = error instanceof ApiError && error.code === 'BAD_USER_INPUT';

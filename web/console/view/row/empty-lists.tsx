@@ -1,31 +1,45 @@
 import { useEffect, useState } from 'preact/hooks';
 import { findEmptyLists } from '../../api/find-empty-lists.js';
+import { followQuery } from '../../api/follow-page.js';
 import type { ApiRow } from '../../graphql/records.js';
+import { ApiError } from '../../graphql/response.js';
 import type { ChildList, ChildRowsPage } from '../../graphql/row-queries.js';
 import { formatCount } from '../../state/format.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import { ChildRows } from './child-rows.js';
 
-/** Returns the names of those `lists` that are empty, or null until they are known. They are not live, but read again after each dialog. */
+/** Such a query has about five eighths of the default limits of cost and of fields. Further lists are never folded. */
+const maxWatchedLists = 1_000;
+
+/**
+ * Keeps the names of those `lists` that are empty up to date. `names` is null until the first result. `interruption` says why live
+ * updates have stopped, and is null while they work. A new `restartKey` reads again.
+ */
 export function useEmptyListNames(
   request: ConsoleListRequest,
   lists: readonly ChildList[],
-): ReadonlySet<string> | null {
-  const { space, address } = request;
+  restartKey: string,
+) {
   const [names, setNames] = useState<ReadonlySet<string> | null>(null);
-  const isDialogOpen = address.edit !== '' || address.remove !== '';
+  const [interruption, setInterruption] = useState<string | null>(null);
 
   useEffect(() => {
+    if (lists.length === 0) return undefined;
     const controller = new AbortController();
-    async function read(): Promise<void> {
-      const found = await findEmptyLists(request, lists, controller.signal);
-      if (!controller.signal.aborted) setNames(found);
-    }
-    if (lists.length > 0 && !isDialogOpen) void read();
-    return () => controller.abort();
-  }, [space, lists.length, address.read, address.node, isDialogOpen]);
+    const { signal } = controller;
 
-  return names;
+    function onRead(result: readonly string[] | ApiError): void {
+      // Lists that were never read do not count as empty.
+      if (result instanceof ApiError) setNames((previous) => previous ?? new Set());
+      else setNames(new Set(result));
+    }
+    const read = () => findEmptyLists(request, lists.slice(0, maxWatchedLists), signal);
+    void followQuery(request.address, read, { signal, onRead, onInterruption: setInterruption });
+    return () => controller.abort();
+  }, [request.space, lists.length, restartKey]);
+
+  // Only a folded list can be outdated.
+  return { names, interruption: names?.size === 0 ? null : interruption };
 }
 
 interface Props extends ConsoleListRequest {

@@ -26,6 +26,8 @@ import { FieldValues } from './row-value.js';
 import '../../style/row.css';
 
 interface Props extends ConsoleListRequest {
+  /** A new value restarts the live updates. */
+  readonly restartCount: number;
   readonly onActivity: (activity: ViewActivity) => void;
 }
 
@@ -41,20 +43,25 @@ export function RowPage(props: Props) {
   return <RowPageContent key={`${props.space.many} ${props.address.row}`} {...props} />;
 }
 
-function RowPageContent({ onActivity, ...request }: Props) {
-  const { spaces, space } = request;
+function RowPageContent({ restartCount, onActivity, ...request }: Props) {
+  const { spaces, space, address } = request;
+  // The page reads again when a dialog closes. Rows from a replica are polled, so a change made in the dialog would appear late.
+  const isDialogOpen = address.edit !== '' || address.remove !== '';
+  const restartKey = [address.read, address.node, isDialogOpen, restartCount].join(' ');
+
   const [searchText, setSearchText] = useState('');
   const allLists = findChildLists(space, spaces);
   const hasSearch = allLists.length > maxListsWithoutSearch;
-  const emptyNames = useEmptyListNames(request, hasSearch ? allLists : []);
+  const emptyLists = useEmptyListNames(request, hasSearch ? allLists : [], restartKey);
   const foldsEmptyLists = hasSearch && searchText.trim() === '';
   const { lists, foldedLists } = foldsEmptyLists
-    ? separateEmptyLists(allLists, emptyNames)
+    ? separateEmptyLists(allLists, emptyLists.names)
     : { lists: searchByName(allLists, searchText, ({ name }) => name), foldedLists: [] };
   const previewedLists = hasSearch ? lists.slice(0, maxPreviewedMatches) : lists;
-  const { isLoading, family, error, interruption } = useFamily(request, previewedLists);
+  const { isLoading, family, error, interruption } = useFamily(request, previewedLists, restartKey);
   const row = useRowWithDenials(space, family?.row ?? null);
-  useActivityReport(onActivity, { isLoading, interruption: row === null ? null : interruption });
+  const pageInterruption = interruption ?? emptyLists.interruption;
+  useActivityReport(onActivity, { isLoading, interruption: row === null ? null : pageInterruption });
 
   return (
     <article class="row-page" aria-labelledby="row-title" aria-busy={isLoading}>
@@ -83,7 +90,7 @@ function RowPageContent({ onActivity, ...request }: Props) {
               preview={family?.children?.[list.name] ?? null}
             />
           ))}
-          {foldsEmptyLists && emptyNames === null && <p class="muted">Loading the lists…</p>}
+          {foldsEmptyLists && emptyLists.names === null && <p class="muted">Loading the lists…</p>}
           {foldedLists.length > 0 && <EmptyLists {...request} parent={row} lists={foldedLists} />}
         </>
       )}
@@ -131,21 +138,15 @@ function RowHeader({ space, address, row }: ConsoleListRequest & { readonly row:
 }
 
 /** Loads the family and keeps it up to date. `interruption` says why live updates have stopped, and is null while they work. */
-function useFamily(request: ConsoleListRequest, lists: readonly ChildList[]) {
+function useFamily(request: ConsoleListRequest, lists: readonly ChildList[], restartKey: string) {
   const { space, address } = request;
   const listNames = lists.map(({ name }) => name).join(' ');
   const [result, setResult] = useState<RowFamily | ApiError | null>(null);
   const [interruption, setInterruption] = useState<string | null>(null);
 
-  // The effect reads again when a dialog closes. Rows from a replica are polled, so a change made in the dialog would appear late.
-  const isDialogOpen = address.edit !== '' || address.remove !== '';
-  // Live updates end in a hidden tab, so the effect also restarts when the tab is shown again.
-  const [isTabHidden, setIsTabHidden] = useState(document.hidden);
-
   useEffect(() => {
     const controller = new AbortController();
     const { signal } = controller;
-    document.addEventListener('visibilitychange', () => setIsTabHidden(document.hidden), { signal });
 
     const onRead = (next: RowFamily | ApiError) =>
       setResult((previous) => chooseResultToShow(previous, next));
@@ -155,7 +156,7 @@ function useFamily(request: ConsoleListRequest, lists: readonly ChildList[]) {
       onInterruption: setInterruption,
     });
     return () => controller.abort();
-  }, [space, listNames, address.read, address.node, isDialogOpen, isTabHidden]);
+  }, [space, listNames, restartKey]);
 
   return {
     isLoading: result === null,

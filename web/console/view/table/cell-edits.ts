@@ -1,5 +1,6 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { getCellValue, type ApiRow, type CellValue } from '../../graphql/records.js';
+import { ApiError } from '../../graphql/response.js';
 import type { Edit } from '../../state/record-form.js';
 import { formatInputText } from '../../state/values.js';
 import {
@@ -10,6 +11,7 @@ import {
   subscribeToCellChanges,
 } from './cell-drafts.js';
 import { CellWriteQueue } from './cell-write-queue.js';
+import { findCurrentCell } from './grid-focus.js';
 import type { GridCell } from './grid.js';
 import { announceStoredRow } from './stored-rows.js';
 import { recordCellWrite } from './undo-steps.js';
@@ -33,6 +35,13 @@ export interface CellState {
 
 // The queue belongs to no component, because writes go on after the user has left the table.
 export const writeQueue = new CellWriteQueue(notifyCellListeners);
+
+/** Stops waiting for all writes of cells. Their edits stay as drafts. */
+export function stopCellWrites(): void {
+  // The pressed button is about to disappear, so the focus must move.
+  findCurrentCell()?.focus();
+  writeQueue.stop();
+}
 
 /** Returns what a cell should show now. */
 export function readCellState(cell: GridCell): CellState {
@@ -106,7 +115,9 @@ async function sendDraft(cell: GridCell, signal: AbortSignal): Promise<void> {
   if (isAlreadyHandled || signal.aborted) return;
 
   const outcome = await writeCell(cell, edit, signal);
-  signal.throwIfAborted();
+  // The outcome of a stopped write is recorded, but nothing is recorded for the next user.
+  const isStopped = signal.reason instanceof ApiError;
+  if (!isStopped) signal.throwIfAborted();
 
   if (outcome.kind !== 'failed') announceStoredRow(cell.space, outcome.storedRow);
   recordCellWrite(cell, edit, outcome);

@@ -1,4 +1,5 @@
 import { onTokenChange } from '../../../token-store.js';
+import { createRetryableError } from '../../graphql/response.js';
 
 /** Runs the writes of table cells one after another, so that the user can go on typing without waiting for them. */
 export class CellWriteQueue {
@@ -6,6 +7,8 @@ export class CellWriteQueue {
   #lastWrite = Promise.resolve();
   /** The newest unfinished write of each cell, by cell key. */
   readonly #lastWriteByCell = new Map<string, Promise<void>>();
+  /** Aborts the writes that are queued or in flight. */
+  #stopController = new AbortController();
   readonly #onWriteEnded: () => void;
 
   constructor(onWriteEnded: () => void) {
@@ -22,13 +25,21 @@ export class CellWriteQueue {
     return this.#lastWriteByCell.has(cellKey);
   }
 
+  /** Aborts all unfinished writes, with an ApiError as the reason. Only the write in flight can still be applied. */
+  stop(): void {
+    this.#stopController.abort(
+      createRetryableError('STOPPED', 'Stopped waiting. The change may still be saved'),
+    );
+    this.#stopController = new AbortController();
+  }
+
   /**
    * Runs `write` after all earlier writes. Its signal aborts when the user may have changed, so that nothing is sent
-   * in the name of the next user.
+   * in the name of the next user, and after `stop`.
    */
   add(cellKey: string, write: (signal: AbortSignal) => Promise<void>): void {
     const controller = new AbortController();
-    const { signal } = controller;
+    const signal = AbortSignal.any([controller.signal, this.#stopController.signal]);
     const stopWatchingToken = onTokenChange(() => controller.abort());
     warnBeforeUnloadUntil(signal);
 

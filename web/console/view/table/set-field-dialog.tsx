@@ -176,7 +176,7 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
       return null;
     }
     const { common: sharedValues } = compareSharedValues(space, { rows, reference: field });
-    const completedText = await completeReference(field, text, sharedValues);
+    const completedText = await completeReference(field, text, { sharedValues });
     const updates = rows.map((row) => {
       const edit = { text: completedText, seen: getCellValue(row, field) };
       return parseForm(space, { row, edits: { [field.name]: edit } });

@@ -12,11 +12,17 @@ import { Cell } from './cell.js';
 import { handleRowKey } from './grid-keys.js';
 import type { Grid } from './grid.js';
 
+interface Props extends MarkedRow {
+  readonly grid: Grid;
+  /** True while the values of the row are outdated. The style sheet hides them. */
+  readonly isUnread: boolean;
+}
+
 /**
  * A row of the editable table: a checkbox, the cells, and the actions. `mark` is `new`, `changed` or `gone` for
  * a few seconds after a live update of the row.
  */
-export function TableRow({ grid, row, mark }: MarkedRow & { readonly grid: Grid }) {
+export function TableRow({ grid, row, mark, isUnread }: Props) {
   const { space, selection, cursor } = grid;
   const cells = useMemoizedCells(grid, row);
 
@@ -35,6 +41,7 @@ export function TableRow({ grid, row, mark }: MarkedRow & { readonly grid: Grid 
     <tr
       class={hasLeftPage ? 'left' : undefined}
       aria-selected={includesRow(selection.rows, row)}
+      aria-busy={isUnread || undefined}
       data-id={row.id}
       data-mark={mark}
       onKeyDown={(event) => handleRowKey(event, grid, row)}

@@ -3,7 +3,7 @@ import type { SpaceDescription } from '../../../spaces.js';
 import type { LiveState } from '../../state/live-state.js';
 import { Button } from '../button.js';
 import { PendingNotice } from '../pending-notice.js';
-import { writeQueue } from './cell-edits.js';
+import { stopCellWrites, writeQueue } from './cell-edits.js';
 import { findCell, focusCell } from './grid-focus.js';
 import { type UndoOutcome, undoLastStep } from './undo-last-step.js';
 import { findNextUndoStep } from './undo-steps.js';
@@ -40,7 +40,7 @@ export function UndoControl({ space, live }: { readonly space: SpaceDescription;
       >
         {outcome?.message}
       </span>
-      {isPending && <PendingNotice live={live} action="Saving" />}
+      {isPending && <PendingNotice live={live} action="Saving" onStop={stopCellWrites} />}
     </>
   );
 }

@@ -8,7 +8,7 @@ import type { MarkedRow } from '../../state/marked-rows.js';
 import { truncateEnd } from '../../state/messages.js';
 import { Button } from '../button.js';
 import { PendingNotice } from '../pending-notice.js';
-import { discardCellEdit, retryCellEdit, useCellEdits } from './cell-edits.js';
+import { discardCellEdit, retryCellEdit, stopCellWrites, useCellEdits } from './cell-edits.js';
 import { focusCell } from './grid-focus.js';
 import { formatCellName, type Grid } from './grid.js';
 import { listRetryableEdits, listStalledEdits, listUnsavedEdits, type UnsavedEdit } from './unsaved-edits.js';
@@ -60,7 +60,11 @@ export function UnsavedCount({ space, rows, live }: Pick<Props, 'space' | 'rows'
       )}
       <NewestProblem space={space} edits={stalledEdits} rows={visibleRows} />
       {savingCount > 0 && (
-        <PendingNotice live={live} action={`Saving ${formatCountWithNoun(savingCount, 'cell')}`} />
+        <PendingNotice
+          live={live}
+          action={`Saving ${formatCountWithNoun(savingCount, 'cell')}`}
+          onStop={stopCellWrites}
+        />
       )}
     </>
   );

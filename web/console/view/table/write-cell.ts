@@ -17,7 +17,7 @@ export type CellWriteOutcome =
 
 /**
  * Sends the text that was typed into a table cell to the gateway. The outcome is a conflict if the field no longer
- * has the value that the user saw. Rejects only with the signal's reason.
+ * has the value that the user saw. Rejects only with the signal's reason, unless that is an ApiError.
  */
 export async function writeCell(cell: GridCell, edit: Edit, signal: AbortSignal): Promise<CellWriteOutcome> {
   try {
@@ -26,7 +26,7 @@ export async function writeCell(cell: GridCell, edit: Edit, signal: AbortSignal)
       { space: cell.space, form: { row: cell.row, edits: {} } },
       cell.field,
     );
-    const text = await completeReference(cell.field, edit.text, sharedValues);
+    const text = await completeReference(cell.field, edit.text, { sharedValues, signal });
     return await sendUpdate(cell, { ...edit, text }, signal);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
