@@ -8,8 +8,8 @@ import { formatCount } from '../../state/format.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import { ChildRows } from './child-rows.js';
 
-/** Such a query has about five eighths of the default limits of cost and of fields. Further lists are never folded. */
-const maxWatchedLists = 1_000;
+/** Each list adds 12 tokens to a query, which can have 10,000. Further lists are never folded. */
+const maxWatchedLists = 800;
 
 /**
  * Keeps the names of those `lists` that are empty up to date. `names` is null until the first result. `interruption` says why live
