@@ -1,3 +1,4 @@
+import { decodeViewer } from '../../../viewer.js';
 import { formatTableQuery, type ShownTable } from '../../state/table-query.js';
 import { useIsPageServed, useToken } from '../hooks.js';
 
@@ -12,7 +13,8 @@ export function PlaygroundLink(table: ShownTable) {
   const { token } = useToken();
   if (!isPageServed('/playground')) return null;
 
-  const advice = token === null ? '' : tokenAdvice;
+  // Playground shares a token from "View as".
+  const advice = token === null || decodeViewer(token) !== null ? '' : tokenAdvice;
   const parameters = new URLSearchParams({ query: advice + formatTableQuery(table) });
   // A fragment is not sent to the server. So no proxy logs the search text, or refuses the URL of a long filter.
   return (
