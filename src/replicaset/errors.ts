@@ -2,7 +2,7 @@
 import { GraphQLError } from 'graphql';
 import { describeOverload, noteRefusal, type QueueName } from '../base/queues.js';
 import type { NodeError } from '../tarantool/errors.js';
-import { type ReportedDeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
+import type { ReportedDeclarationProblem } from '../tarantool/node-status.js';
 import { upgradeNodesAdvice } from '../tarantool/protocol-version.js';
 import { addFullDisks, type ReplicaSetView } from './view.js';
 
@@ -189,7 +189,8 @@ export class NodeOutdatedError extends Error {
 
   constructor(node: string, { problems = [], hasOlderProtocol = false, ...options }: OutdatedDetails = {}) {
     let reason = 'it has an older version or config.yaml, or the space differs from its declaration';
-    if (problems.length > 0) reason = problems.map(describeDeclarationProblem).join('; ');
+    // Any client gets this message, and the text of a problem can name rows that a rule hides.
+    if (problems.length > 0) reason = `it cannot apply ${problems.map(({ path }) => path).join(', ')}`;
     if (hasOlderProtocol) reason = `it has an older version; ${upgradeNodesAdvice}`;
     super(`${node} cannot serve part of this request: ${reason}`, options);
     this.node = node;

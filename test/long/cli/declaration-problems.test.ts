@@ -55,9 +55,9 @@ test('npm start prints them with what to do', async () => {
   expect(omitLines(list)).toContain(`  - field name: ${equalNames}\n  - field title: ${otherType}\n`);
 });
 
-test('the error of a request for a space that is not served says why', async () => {
+test('the error of a request for a space that is not served names the field', async () => {
   await expect(place.query('{ offices { nodes { id } } }')).rejects.toThrow(
-    `cannot serve part of this request: ${otherType}`,
+    /cannot serve part of this request: it cannot apply \S*spaces\.offices\.fields\[1\]; .*check/,
   );
 });
 

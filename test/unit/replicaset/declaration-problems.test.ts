@@ -121,7 +121,7 @@ describe('the problems of the replica set', () => {
     };
     expect(await read('employees')).toEqual(new NodeOutdatedError('a', { problems: [unknownDepartment] }));
     expect(new NodeOutdatedError('a', { problems: [unknownDepartment] }).message).toBe(
-      'a cannot serve part of this request: spaces.employees.fields[4]: department_id of rows 7, 9 and 12 refers to no row of departments',
+      'a cannot serve part of this request: it cannot apply spaces.employees.fields[4]',
     );
     expect(await read('offices')).toMatchObject({ message: expect.stringContaining('older version') });
   });

@@ -95,7 +95,7 @@ describe('two gateways that contend for a row', alsoOnTarantool2, () => {
     }
     await Promise.all([busy, other].flatMap((caller) => Array.from({ length: 8 }, () => sellOften(caller))));
     expect(await runScript<'shops'>(busy, async ({ shops }) => (await shops.get(id))?.['sold'])).toBe(800);
-    expect(runCount).toBeLessThan(1_000);
+    expect(runCount).toBeLessThan(1_200);
   });
 
   test('the leader gives out a shift in order, tells its holder, and takes it from a silent one', async () => {

@@ -34,7 +34,11 @@ test('Playground loads the schema once, and draws only the best hints', async ()
   page.on('request', (request) => {
     if (request.postData()?.includes('IntrospectionQuery') === true) loadCount += 1;
   });
+  const introspection = page.waitForResponse(
+    (response) => response.request().postData()?.includes('IntrospectionQuery') === true,
+  );
   await page.goto(`${gateway.url}/playground`);
+  await (await introspection).finished();
   await waitFor('the schema is loaded', () => page.evaluate<boolean>('window.p?.state.schema !== undefined'));
 
   await page.locator('.CodeMirror').first().click();
