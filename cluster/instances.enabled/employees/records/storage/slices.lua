@@ -15,12 +15,18 @@ local slices = {
 local Slice = {}
 Slice.__index = Slice
 
+--- Returns a slice that ends at a given CPU time.
+---@param ends_at number A value of yield_points.cpu_time().
+---@return Slice
+function slices.ending_at(ends_at)
+    return setmetatable({ends_at = ends_at, check_at = 0}, Slice)
+end
+
 --- Returns a slice that begins now.
 ---@param seconds number? The default is SECONDS.
 ---@return Slice
 function slices.start(seconds)
-    seconds = seconds or slices.SECONDS
-    return setmetatable({ends_at = yield_points.cpu_time() + seconds, check_at = clock.monotonic() + seconds}, Slice)
+    return slices.ending_at(yield_points.cpu_time() + (seconds or slices.SECONDS))
 end
 
 --- True if the CPU time is used up. Cheap enough to call for each row: the CPU clock needs a system call, so it is read only when
