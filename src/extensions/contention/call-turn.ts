@@ -79,21 +79,21 @@ export class CallTurn {
     const { name: operation, contention, clock } = this.#options;
     const previous = this.#state;
     let begin!: () => void;
-    let isAdmitted = false;
     const begun = new Promise<void>((resolve) => {
       begin = () => {
         const [claim] = wanted.claims.values();
         if (needsShift && claim !== undefined) this.#seat ??= contention.joinShift(claim.space);
-        isAdmitted = this.#seat?.isAdmitted() ?? true;
         resolve(this.#seat?.admitted);
       };
     });
     if (!needsShift) this.#leaveShift();
     const turn = { operation, ticket: this.#ticket, begin, ...wanted };
     contention.turns.enqueue(turn, this.current);
-    if (!contention.turns.isRunning(turn)) this.#leaveShift();
+    const isRunning = contention.turns.isRunning(turn);
+    if (!isRunning) this.#leaveShift();
 
-    if (isAdmitted) {
+    const waitsForShift = this.#seat?.isAdmitted() === false;
+    if (isRunning && !waitsForShift) {
       this.#state = { kind: 'held', turn, since: 'since' in previous ? previous.since : clock.now() };
       return;
     }

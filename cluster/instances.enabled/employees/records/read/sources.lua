@@ -431,6 +431,7 @@ end
 ---@param state RelationState
 local function try_listing(relation, state, meter)
     state.next_listing_at = 2 * state.lookup_steps
+    state.awaits_listing = false
     local values = sources.find_related_values(relation, sources.count_affordable_rows(state.lookup_steps, meter), meter)
     if values ~= nil then
         meter.listed_count = (meter.listed_count or 0) + #values
@@ -443,12 +444,9 @@ local function try_listing(relation, state, meter)
     if row_count > LISTED_ROWS_PER_STEP * state.lookup_steps then
         -- The call that continues a stopped read counts its lookups from 0. If each call stopped before the next try, none would list.
         state.awaits_listing = can_scan_ids or row_count <= MAX_LISTED_ROWS
-    else
-        state.awaits_listing = false
-        if can_scan_ids then
-            state.id_set = scan_ids(relation, meter)
-            meter:allow_last_scan()
-        end
+    elseif can_scan_ids then
+        state.id_set = scan_ids(relation, meter)
+        meter:allow_last_scan()
     end
 end
 
@@ -459,7 +457,7 @@ local function list_if_busy(relation, meter)
     elseif state.lookup_steps >= (state.next_listing_at or MANY_LOOKUP_STEPS) then
         try_listing(relation, state, meter)
     end
-    if state.awaits_listing and state.list == nil then
+    if state.awaits_listing then
         meter:allow_slices(state.lookup_steps / FEWEST_STEPS_PER_SLICE)
     end
 end
