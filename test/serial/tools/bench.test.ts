@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { expect, test, type TestContext, vi } from 'vitest';
-import { needs } from '../../support/needs.js';
+import { isTarantoolAtLeast, needs } from '../../support/needs.js';
 import { Place } from '../../support/processes/place.js';
 
 async function createPlace({ onTestFinished }: TestContext): Promise<Place> {
@@ -91,7 +91,11 @@ test.concurrent(
     expect(await run.exit(), run.output).toBe(0);
     expect(run.output.match(/ [\d,]+ +[\d.]+ \(.+\) +[\d,]+ +[\d,]+ +[\d.]+$/gm)).toHaveLength(26);
     expect(run.output).toMatch(/^one row[^]+^readAndWriteSerializable .+ (?!0\.000)[\d.]+$/m);
-    expect(run.output.match(/^(plain|under rules) .+ 3\.\d( +[\d.]+)? *$/gm)).toHaveLength(2);
+    // Tarantool 2.6 does not count Lua garbage, which is the last column.
+    const costLine = isTarantoolAtLeast('3.0.0')
+      ? /^(plain|under rules) .+ 3\.\d +[\d.]+$/gm
+      : /^(plain|under rules) +[\d,]+ +3\.\d *$/gm;
+    expect(run.output.match(costLine)).toHaveLength(2);
   },
 );
 
