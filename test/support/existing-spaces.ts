@@ -1,4 +1,5 @@
 import { beforeAll } from 'vitest';
+import { waitFor } from '../../tools/testkit/wait-for.js';
 import { waitForSchema } from '../../tools/testkit/wait-for-schema.js';
 import { type TestCluster, useCluster, withSettings } from './cluster.js';
 import { type NodeRead, readOnNode } from './reads.js';
@@ -38,6 +39,22 @@ export function callsTo(cluster: () => TestCluster, node: () => string) {
   };
 }
 
+const hasJournalIfNeeded = `local journal = box.space['records.vinyl_requests']
+  for name, space in pairs(require('records.catalog.spaces').declared()) do
+    if box.space[name] ~= nil and box.space[name].engine == 'vinyl' and not space.is_read_only then
+      return journal ~= nil and journal.index[0] ~= nil
+    end
+  end
+  return true`;
+
+/**
+ * The leader creates a journal some time after the first writable space of vinyl. That change of the schema interrupts the running
+ * reads. A gateway sends them again, but a test that calls the node itself must wait here.
+ */
+export async function waitForVinylJournal(run: (chunk: string) => Promise<unknown>): Promise<void> {
+  await waitFor('the writes to vinyl have their journal', () => run(hasJournalIfNeeded));
+}
+
 /** One node with these declared spaces, on which their owner has run `create`. */
 export function useExistingSpaces(spaces: object, create: string) {
   const cluster = useCluster({ names: ['instance001'], adjust: withSettings({ spaces }) });
@@ -45,6 +62,7 @@ export function useExistingSpaces(spaces: object, create: string) {
   beforeAll(async () => {
     await waitForSchema(cluster());
     await calls.run(create);
+    await waitForVinylJournal(calls.run);
   });
   return calls;
 }
