@@ -129,6 +129,27 @@ describe('two gateways that contend for a row', alsoOnTarantool2, () => {
     expect(await call({ op: 'shift', action: 'steal' })).toMatchObject({ code: 'UNSUPPORTED' });
   });
 
+  test('a turn begins when that of a silent gateway ends, however long the turn before could have lasted', async () => {
+    const play = `
+      local clock, fiber, turns = require('clock'), require('fiber'), require('records.write.turns')
+      local function finish(gateway, seconds, reply)
+        local turn = {gateway = gateway, seconds = seconds, claims = {{read = 'played', uses = true, changes = true}}}
+        turns.finish({id = gateway, request = {turn = turn}, expires_at = clock.monotonic() + 3600}, reply)
+      end
+      local lost, begun = {status = 'rejected', code = 'READS_CHANGED'}, {}
+      for _, turn in ipairs({{'long', 600}, {'silent', 0.05}, {'last', 0}}) do
+        fiber.create(function()
+          finish(turn[1], turn[2], lost)
+          table.insert(begun, turn[1])
+        end)
+      end
+      finish('long', 600, {status = 'ok'})
+      rawset(_G, 'begun_turns', begun)`;
+    await cluster().evaluate('only', play);
+    await waitFor('three turns have begun', () => cluster().evaluate('only', 'return #begun_turns == 3'));
+    expect(await cluster().evaluate('only', 'return begun_turns')).toEqual(['long', 'silent', 'last']);
+  });
+
   const exchange = (add: readonly string[], find: readonly string[]) =>
     call({ op: 'failed_keys', add, find });
 

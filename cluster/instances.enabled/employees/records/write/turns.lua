@@ -40,12 +40,13 @@ local QUORUM_TIMEOUT = 0.05
 ---@field request_id string
 ---@field wanted WantedTurn
 ---@field ends_at number? On the monotonic clock. Nil until the turn begins.
----@field begun table A condition variable.
 ---@field rows HeldRows?
 ---@field expires_at number The deadline of the call, at which its rows are free.
 
 ---@type Turn[] In the order of their arrival.
 local queue = {}
+-- Also wakes the turns that go on waiting: the new turn can end earlier than the one for whose end they have slept.
+local turn_has_begun = fiber.cond()
 
 ---@param first FieldSet
 ---@param second FieldSet
@@ -104,7 +105,7 @@ local function advance()
     for position, turn in ipairs(queue) do
         if turn.ends_at == nil and not must_wait(position) then
             turn.ends_at = now + turn.wanted.seconds
-            turn.begun:signal()
+            turn_has_begun:broadcast()
         end
     end
 end
@@ -165,15 +166,16 @@ end
 ---@param rows HeldRows?
 local function wait_for_turn(write, rows)
     local wanted = write.request.turn
-    local turn = {request_id = write.id, wanted = wanted, begun = fiber.cond(), rows = rows, expires_at = write.expires_at}
+    local turn = {request_id = write.id, wanted = wanted, rows = rows, expires_at = write.expires_at}
     table.insert(queue, turn)
     advance()
     -- A repeated run usually needs less than half of its turn.
     local give_up_at = write.expires_at - wanted.seconds / 2
     while turn.ends_at == nil and clock.monotonic() < give_up_at do
         -- Nothing signals that an earlier turn has run out of time.
-        turn.begun:wait(math.max(0, find_next_end(give_up_at) - clock.monotonic()))
-        advance()
+        if not turn_has_begun:wait(math.max(0, find_next_end(give_up_at) - clock.monotonic())) then
+            advance()
+        end
     end
     if turn.ends_at == nil then
         turn.ends_at = clock.monotonic()
