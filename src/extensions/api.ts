@@ -12,8 +12,9 @@ export type {
   Spaces,
   Transaction,
 } from './api/database.js';
+export { OperationError } from './api/operation-error.js';
 export type { Caller, Operation, PluginContext } from './api/operations.js';
-export { field, mutation, OperationError, query } from './api/operations.js';
+export { field, mutation, query } from './api/operations.js';
 export { route } from './api/routes.js';
 export type { Change, Task, TaskRun } from './api/tasks.js';
 export { schedule, task } from './api/tasks.js';

@@ -1,4 +1,5 @@
 /* The types of rows, and of the `db` that custom code gets. They are derived from the generated operations/spaces.d.ts. */
+import type { OperationError } from './operation-error.js';
 
 /** The declared spaces by name. The generated file operations/spaces.d.ts adds them. */
 export interface Spaces {}
@@ -267,7 +268,7 @@ export interface Refusal {
 
 export interface RefusalOption {
   /** Returns the `OperationError` that the client gets if this write is refused, or undefined for the usual error. */
-  readonly onRefusal?: (refusal: Refusal) => Error | undefined;
+  readonly onRefusal?: (refusal: Refusal) => OperationError | undefined;
 }
 
 /** The methods of `db` that write one space. `add` and `upsert` return `WithId`, and the others return `Done`. */

@@ -185,19 +185,3 @@ export function mutation<
 export function mutation(declaration: object, run: unknown, result?: unknown): Operation {
   return createOperation('Mutation', { declaration, run, result });
 }
-
-/** An error for the client, with `code` and `details` in its `extensions`. Other errors of a function are logged and masked. */
-export class OperationError extends Error {
-  /** The name of this class. */
-  override readonly name = 'OperationError';
-  /** The `extensions.code` that the client gets, such as `SOLD_OUT`. */
-  readonly code: string;
-  /** Further keys of `extensions`. */
-  readonly details: Readonly<Record<string, string | number | boolean | null>>;
-
-  constructor(code: string, message: string, details: OperationError['details'] = {}) {
-    super(message);
-    this.code = code;
-    this.details = details;
-  }
-}

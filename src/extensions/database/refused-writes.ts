@@ -36,12 +36,19 @@ export function findNamedError(
 ): Error | undefined {
   const constraint = error instanceof RecordError ? error.details.constraint : undefined;
   const named = call.onRefusal?.({ code: getRefusalCode(error), constraint: constraint ?? null });
-  if (named === undefined) return undefined;
-  if (!(named instanceof OperationError)) throw new TypeError(`${place}: ${name}: ${refusalAdvice}`);
+  if (named == null) return undefined;
+  if (!(named instanceof OperationError)) {
+    const mistake =
+      named instanceof Promise ? 'It cannot be async' : `It has returned ${describeKind(named)}`;
+    throw new TypeError(`${call.site?.format() ?? place}: ${name}: ${refusalAdvice}. ${mistake}`);
+  }
   // The copy is only a check: it throws if the details are not JSON.
   copyAsJson(named, `${place}: the error of ${name}`);
   return named;
 }
+
+const describeKind = (value: unknown): string =>
+  value instanceof Error ? `another error: ${value.name}` : `a value of the type ${typeof value}`;
 
 const getRefusalCode = (error: Error): string =>
   error instanceof StoreError ? error.code : 'BAD_USER_INPUT';
