@@ -95,6 +95,21 @@ describe("a read with isolation: 'none'", alsoOnTarantool2, () => {
     expect(await readUsed(id)).toBe(20);
   });
 
+  test('lets simultaneous calls take a row each from one search', async () => {
+    const allowed = 777;
+    const ids = await Promise.all(Array.from({ length: 30 }, () => addPromo(allowed)));
+    const take: Code = async (db) => {
+      const filter = { allowed: { eq: allowed }, used: { eq: 0 } };
+      for (const { id } of await db.promos.find({ filter, ...none })) {
+        if ((await db.promos.get(id))?.['used'] !== 0) continue;
+        await db.promos.update(id, { used: 1 });
+        return id;
+      }
+      return null;
+    };
+    expect(new Set(await Promise.all(ids.map(() => run(take))))).toEqual(new Set(ids));
+  });
+
   test('is the only isolation that a read can name', async () => {
     const message = await run((db) =>
       db.promos.find({ isolation: 'serializable' }).catch((error: Error) => error.message),
