@@ -10,7 +10,7 @@ import type {
   ObservedRead,
   ObservedRoute,
   OperationObserver,
-  ReadObserver,
+  StoreObserver,
   TraceContext,
   WideWatchReason,
 } from '../observability/operation-observer.js';
@@ -30,7 +30,7 @@ interface OperationTrackerOptions extends Pick<ObservedOperation, 'requestId' | 
 const noCodes: readonly string[] = [];
 
 /** Records the progress of one GraphQL operation, and reports it to the observers: logs, metrics and traces. */
-export class OperationTracker implements ObservedOperation, ReadObserver, ContentionObserver {
+export class OperationTracker implements ObservedOperation, StoreObserver, ContentionObserver {
   readonly requestId: string;
   readonly subject: string;
   readonly transport: OperationTransport;

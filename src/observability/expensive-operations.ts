@@ -16,6 +16,7 @@ import type {
   OperationResult,
   ReadDescription,
 } from './operation-observer.js';
+import type { EndedAttempt } from './task-source.js';
 
 /** The totals of the runs of live queries. */
 export interface LiveCost {
@@ -29,7 +30,7 @@ export interface LiveCost {
   readonly needlessRunsBySpace: Record<string, number>;
 }
 
-/** What other writes have cost custom code. */
+/** What other writes have cost an operation. */
 export interface ContentionCost {
   turnWaitMs: number;
   /** For each space, the number of runs that its changes have wasted. */
@@ -48,13 +49,8 @@ export interface OperationCost {
   largestRead: ReadDescription | null;
   /** Null unless the operation is a live query. */
   live: LiveCost | null;
-  /** Null unless custom code has met other writes. */
+  /** Null unless it has met other writes. */
   contention: ContentionCost | null;
-}
-
-interface EndedCall {
-  readonly durationMs: number;
-  readonly contention?: ContentionTally | undefined;
 }
 
 type CostsBySignature = Map<string, OperationCost>;
@@ -124,9 +120,14 @@ export class ExpensiveOperations implements OperationObserver {
   }
 
   /** Returns the function that adds an attempt at a task. */
-  began({ name }: { readonly name: string }): (ended: EndedCall) => void {
-    return ({ durationMs, contention }) =>
-      addCall(this.#getOrAddCurrentCost(`task ${name}`), durationMs, contention);
+  began({ name }: { readonly name: string }): (ended: Pick<EndedAttempt, 'durationMs' | 'tally'>) => void {
+    return ({ durationMs, tally: { contention, examinedBySpace, largestRead } }) => {
+      const cost = this.#getOrAddCurrentCost(`task ${name}`);
+      addCall(cost, durationMs, contention);
+      for (const rows of examinedBySpace.values()) cost.rowsExamined += rows;
+      if (largestRead !== null && exceedsLargestRead(largestRead, cost))
+        cost.largestRead = largestRead.describe();
+    };
   }
 
   /** Forgets the largest reads, whose plans and missing indexes a new declaration can outdate. */

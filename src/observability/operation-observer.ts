@@ -32,7 +32,7 @@ export interface ObservedOperation {
   readonly route?: ObservedRoute | null;
   /** True once the operation has passed every check, such as limits and permissions, and may be executed. */
   readonly isAdmitted: boolean;
-  /** Absent unless its custom code has met other writes. */
+  /** Absent unless it has waited for a turn, or its custom code has met other writes. */
   readonly contention?: ContentionTally | undefined;
 }
 
@@ -90,12 +90,13 @@ export const wideWatchReasons = ['many_rows', 'collation', 'error', 'backlog', '
 
 export type WideWatchReason = (typeof wideWatchReasons)[number];
 
-/** Passes the reads of one operation on to its observers. */
-export interface ReadObserver {
+/** Passes the reads and waits of one operation on to its observers. */
+export interface StoreObserver extends Pick<ContentionObserver, 'reportTurnWait'> {
   reportExamined(space: string, rows: number): void;
   reportRead(read: ObservedRead, durationMs: number): void;
-  reportLiveRun(run: ObservedLiveRun): void;
-  reportWideWatch(space: string, reason: WideWatchReason): void;
+  /** Like the next method, only needed for live queries and subscriptions. */
+  reportLiveRun?(run: ObservedLiveRun): void;
+  reportWideWatch?(space: string, reason: WideWatchReason): void;
 }
 
 /** Follows every operation on every transport: each is received once and completed once. No callback may throw. */

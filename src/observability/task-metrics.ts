@@ -84,12 +84,12 @@ function addQueueGauges(registry: Registry, getQueues: () => readonly ObservedTa
   );
 }
 
-type ConflictCounter = Pick<OperationMetrics, 'countConflicts'>;
+type SharedCounters = Pick<OperationMetrics, 'countConflicts' | 'examined'>;
 
 function countConflicts(
-  counter: ConflictCounter,
+  counter: SharedCounters,
   name: string,
-  { result, contention }: Omit<EndedAttempt, 'durationMs'>,
+  { result, tally: { contention } }: Omit<EndedAttempt, 'durationMs'>,
 ): void {
   for (const [space, count] of contention.conflictsBySpace) {
     const hasFailed = result.failure?.code === 'CONFLICT' && space === contention.lastSpace;
@@ -99,11 +99,7 @@ function countConflicts(
 }
 
 /** Adds the metrics of the stored tasks, and of the attempts of this gateway. A project without tasks has no series. */
-export function observeTasks(
-  registry: Registry,
-  source: TaskSource,
-  conflicts: ConflictCounter,
-): TaskMetrics {
+export function observeTasks(registry: Registry, source: TaskSource, counters: SharedCounters): TaskMetrics {
   let queues: readonly ObservedTaskQueue[] = [];
   addQueueGauges(registry, () => queues);
 
@@ -124,8 +120,9 @@ export function observeTasks(
   return {
     began:
       ({ name }) =>
-      ({ durationMs, result, contention }) => {
-        countConflicts(conflicts, name, { result, contention });
+      ({ durationMs, result, tally }) => {
+        countConflicts(counters, name, { result, tally });
+        for (const [space, rows] of tally.examinedBySpace) counters.examined?.(space, rows);
         attempts.inc({ task: name, outcome: result.outcome });
         durations.observe({ task: name }, durationMs / 1_000);
       },

@@ -1,6 +1,6 @@
 /* What metrics and traces read about tasks. These types repeat parts of types in src/tasks, which this folder must not import. */
+import type { AttemptTally } from './attempt-tally.js';
 import type { ShardLabel } from './cluster-source.js';
-import type { ContentionTally } from './contention-tally.js';
 
 export const attemptOutcomes = ['succeeded', 'retried', 'failed', 'abandoned'] as const;
 
@@ -13,7 +13,7 @@ export interface BegunAttempt {
 
 export interface EndedAttempt {
   readonly durationMs: number;
-  readonly contention: ContentionTally;
+  readonly tally: AttemptTally;
   readonly result: {
     readonly outcome: (typeof attemptOutcomes)[number];
     readonly failure?: { readonly code: string };

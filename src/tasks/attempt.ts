@@ -1,5 +1,5 @@
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
-import { ContentionTally } from '../observability/contention-tally.js';
+import { AttemptTally } from '../observability/attempt-tally.js';
 import type { ClaimedTask, Forwarding, QueueReply, TaskFailure } from '../records/protocol/task-calls.js';
 import type { ReadLog } from '../records/query/read.js';
 import { LeaseLostError, TaskForwardedError, type RowCounts } from '../records/query/tasks.js';
@@ -34,7 +34,7 @@ export type AttemptResult =
 export class Attempt {
   /** The rows that a task with `each` has set aside in this attempt. */
   readonly failedRows: RowFailure[] = [];
-  readonly contention = new ContentionTally();
+  readonly tally = new AttemptTally();
   readonly #task: ClaimedTask;
   #context: AttemptContext;
   readonly #aborted = new AbortController();
@@ -44,7 +44,7 @@ export class Attempt {
   constructor(task: ClaimedTask, kind: TaskKind, scope: AttemptScope) {
     this.#task = task;
     this.#renewedAt = scope.clock.now();
-    this.#context = { ...scope, task, kind, signal: this.#aborted.signal, contention: this.contention };
+    this.#context = { ...scope, task, kind, signal: this.#aborted.signal, tally: this.tally };
   }
 
   /** Never rejects. */

@@ -1,5 +1,5 @@
 import { formatQuantity } from '../base/quantities.js';
-import type { ContentionTally } from '../observability/contention-tally.js';
+import type { AttemptTally } from '../observability/attempt-tally.js';
 import type { Log } from '../observability/log.js';
 import type { ClaimedTask } from '../records/protocol/task-calls.js';
 import { Attempt, type AttemptResult } from './attempt.js';
@@ -15,7 +15,7 @@ export interface AttemptReport {
   readonly durationMs: number;
   readonly result: AttemptResult;
   readonly failedRows: readonly RowFailure[];
-  readonly contention: ContentionTally;
+  readonly tally: AttemptTally;
 }
 
 /** Follows the attempts of a gateway, for metrics and traces. No function may throw. */
@@ -65,7 +65,7 @@ export class RunningAttempts {
         durationMs: served.clock.now() - startedAt,
         result,
         failedRows: attempt.failedRows,
-        contention: attempt.contention,
+        tally: attempt.tally,
       };
       this.#endings.delete(attempt);
       this.#logFailedRows(report);

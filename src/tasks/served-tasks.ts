@@ -42,7 +42,7 @@ export class ServedTasks implements AttemptScope {
     this.spaces = spaces;
     this.clock = clock;
     this.requestTimeoutMs = requestTimeoutMs;
-    this.openStore = (deadlineAt, caller = taskCaller) => openStore(caller, { deadlineAt });
+    this.openStore = (operation, caller = taskCaller) => openStore(caller, operation);
     this.#loadedAt = clock.now();
   }
 

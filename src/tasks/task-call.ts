@@ -6,7 +6,7 @@ import { PlainRows } from '../extensions/database/plain-rows.js';
 import type { ProjectFunction } from '../extensions/declaration.js';
 import type { KeptCaller } from '../extensions/tasks/kept-caller.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
-import type { ContentionTally } from '../observability/contention-tally.js';
+import type { AttemptTally } from '../observability/attempt-tally.js';
 import type { Space } from '../records/model/space.js';
 import type { ClaimedTask } from '../records/protocol/task-calls.js';
 import type { Input } from '../records/query/inputs.js';
@@ -14,6 +14,7 @@ import { type ReadLog, ReadsChangedError, type SeenRead } from '../records/query
 import type { TaskCompletion } from '../records/query/tasks.js';
 import type { LeaderTurn } from '../records/query/write.js';
 import type { StoreCaller } from '../records/store/access.js';
+import type { StoreOperation } from '../records/store/operation.js';
 import type { Store } from '../records/store/store.js';
 import { type FilterCheck, findCheckObstacle, warnOfUncheckedFilter } from './each/filter-checks.js';
 import { createTimeoutError } from './failures.js';
@@ -22,8 +23,8 @@ import type { TaskQueue } from './queue.js';
 export interface AttemptScope {
   readonly queue: TaskQueue;
   readonly spaces: readonly Space[];
-  /** Opens a store whose calls end at this time. Without a caller, no rules apply. */
-  readonly openStore: (deadlineAt: number, caller?: StoreCaller) => Store;
+  /** Without a caller, no rules apply. */
+  readonly openStore: (operation: StoreOperation, caller?: StoreCaller) => Store;
   readonly clock: Clock;
   readonly requestTimeoutMs: number;
 }
@@ -35,7 +36,7 @@ export interface AttemptContext extends AttemptScope {
   readonly caller?: { readonly kept: KeptCaller; readonly restored: StoreCaller };
   /** Aborts when the attempt has lost its task, or the gateway stops. */
   readonly signal: AbortSignal;
-  readonly contention: ContentionTally;
+  readonly tally: AttemptTally;
 }
 
 /** What a task commits. */
@@ -59,8 +60,11 @@ interface TaskCall {
 export const getTraversalId = ({ id, each }: ClaimedTask): string => each?.traversal_id ?? id;
 
 /** Opens a store under the rules of the task's caller, if it has one. */
-export function openTaskStore({ openStore, clock, caller, kind }: AttemptContext, timeoutMs: number): Store {
-  const store = openStore(clock.now() + timeoutMs, caller?.restored);
+export function openTaskStore(
+  { openStore, clock, caller, kind, tally }: AttemptContext,
+  timeoutMs: number,
+): Store {
+  const store = openStore({ deadlineAt: clock.now() + timeoutMs, observer: tally }, caller?.restored);
   return typeof kind.rows === 'object' ? store.withAllRows(kind.rows.all) : store;
 }
 
@@ -145,7 +149,7 @@ export async function commitTask(
     const { refusedRows = 0 } = await openStore().write({ ...write, reads: readsAndChecks }, key, name);
     return refusedRows;
   } catch (error) {
-    if (error instanceof ReadsChangedError) context.contention.addConflict(error.read.space.name);
+    if (error instanceof ReadsChangedError) context.tally.contention.addConflict(error.read.space.name);
     const obstacle = findCheckObstacle(error, filterChecks);
     if (obstacle === null) throw error;
     // The leader has stored its refusal under the first key.

@@ -41,7 +41,7 @@ export async function commitInTurn(
   firstCall: FinishedCall,
   place: CommitPlace,
 ): Promise<void> {
-  const { clock, contention } = context;
+  const { clock, tally } = context;
   // No gateway orders a task among its calls, so the leader must.
   const gatewayId = randomUUID();
   let call = firstCall;
@@ -61,7 +61,7 @@ export async function commitInTurn(
       conflict = error;
     }
 
-    contention.addTurnWait(conflict.read.space.name, clock.now() - sentAt);
+    tally.reportTurnWait(conflict.read.space.name, clock.now() - sentAt);
     const repetition = await call.repeat();
     if (repetition === undefined) throw conflict;
     call = repetition;

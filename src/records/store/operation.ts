@@ -1,4 +1,4 @@
-import type { ReadObserver } from '../../observability/operation-observer.js';
+import type { StoreObserver } from '../../observability/operation-observer.js';
 import type { ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
 import type { ReplicaSetView } from '../../replicaset/view.js';
 import { BytesExceededError } from '../model/errors.js';
@@ -40,7 +40,7 @@ export interface StoreOperation extends ReplicaSetRequestOptions {
   firstReadAt?: number;
   /** The long waits for the cluster so far, and when and with which view the last one ended: late-reads.ts. */
   longWaits?: { readonly totalMs: number; readonly endedAt: number; readonly view: ReplicaSetView };
-  readonly observer?: ReadObserver | undefined;
+  readonly observer?: StoreObserver | undefined;
   readonly meter?: Omit<ReadMeter, 'isEnforced'>;
   rowTotals?: RowTotals;
   /** Serves all reads of custom code that can write. */

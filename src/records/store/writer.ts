@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { OutcomeUnknownError } from '../../replicaset/errors.js';
+import { type FailedAttempts, OutcomeUnknownError } from '../../replicaset/errors.js';
 import type { ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
 import type { Reply } from '../../tarantool/reply.js';
 import { MutationOutcomeUnknownError } from '../model/errors.js';
@@ -8,6 +8,7 @@ import { callDryRun, parseDryRunReply, type DryRunReply } from '../protocol/dry-
 import { toWriteError } from '../protocol/rejection.js';
 import { parseWriteReply, buildWriteRequest, type WriteAttempt } from '../protocol/writes.js';
 import type { DryRunWrite, Write, CommittedWrite } from '../query/write.js';
+import type { StoreOperation } from './operation.js';
 import type { StoreCluster } from './reader.js';
 import type { ShardedWrites } from './sharded/sharded-writes.js';
 
@@ -18,7 +19,7 @@ import type { ShardedWrites } from './sharded/sharded-writes.js';
 export type Writer = (
   write: Write,
   attempt: WriteAttempt,
-  options: ReplicaSetRequestOptions,
+  operation: StoreOperation,
 ) => Promise<CommittedWrite>;
 
 /**
@@ -26,9 +27,10 @@ export type Writer = (
  * set.
  */
 export function createWriter({ home }: Pick<StoreCluster, 'home'>, sharded: ShardedWrites | null): Writer {
-  return async (write, attempt, { deadlineAt, signal = null }) => {
+  return async (write, attempt, { deadlineAt, signal = null, observer }) => {
     const request = buildWriteRequest(write, attempt);
-    const options = { deadlineAt, signal, idempotencyKey: attempt.idempotencyKey };
+    const onRetried = (attempts: readonly FailedAttempts[]) => reportTurnWaits(observer, write, attempts);
+    const options = { deadlineAt, signal, idempotencyKey: attempt.idempotencyKey, onRetried };
 
     let reply: Reply;
     try {
@@ -42,6 +44,21 @@ export function createWriter({ home }: Pick<StoreCluster, 'home'>, sharded: Shar
     if (reply.status === 'rejected') throw toWriteError(reply, { ...write, ...attempt });
     return parseWriteReply(reply, write, attempt.idempotencyKey);
   };
+}
+
+/** Reports how long a write was sent again because the turn of another call held its rows. */
+function reportTurnWaits(
+  observer: StoreOperation['observer'],
+  { spaces }: Write,
+  attempts: readonly FailedAttempts[],
+): void {
+  for (const { code, sentAt, failedAt } of attempts) {
+    if (code !== 'TURN_PENDING') continue;
+    observer?.reportTurnWait(
+      spaces.map(({ name }) => name).join(', '),
+      failedAt.getTime() - sentAt.getTime(),
+    );
+  }
 }
 
 /** Sends a dry run to the leader. Resolves to the reply, or to the error for a rejection. Rejects like a read. */

@@ -229,8 +229,9 @@ export class RowSource {
 
   /** These keys only bound other reads. Under a caller's rule, finding one could take a scan. */
   #readKeys(parts: Partial<Read<'page'>>): Promise<readonly Row[]> {
-    const { openStore, clock, requestTimeoutMs } = this.#context;
-    return this.#readPage(openStore(clock.now() + requestTimeoutMs), { fields: this.space.key, ...parts });
+    const { openStore, clock, requestTimeoutMs, tally } = this.#context;
+    const store = openStore({ deadlineAt: clock.now() + requestTimeoutMs, observer: tally });
+    return this.#readPage(store, { fields: this.space.key, ...parts });
   }
 
   async #readPage(store: Store, parts: Partial<Read<'page'>>): Promise<readonly Row[]> {

@@ -40,6 +40,12 @@ export const move = route({ method: 'POST', path: '/move', writes, permission: [
   await db.couriers.update(1, { position: position + 1 });
   return new Response();
 });
+export const moveSlowly = mutation({ returns: t.boolean, writes }, async (_args, db) => {
+  const { position } = await db.couriers.get(2);
+  await new Promise((resolve) => setTimeout(resolve, 300));
+  await db.couriers.update(2, { position: position + 1 });
+  return true;
+});
 `;
 
 const cluster = useCluster({ adjust: withSettings({ spaces }) });
@@ -61,16 +67,16 @@ const ordersSchema = z.object({
   orders: z.object({ nodes: z.array(z.object({ courierId: z.unknown(), attempt: z.number() })) }),
 });
 
+const listOperations = async (): Promise<unknown> =>
+  Object(await (await fetch(`${gateway.url}/operations.json`)).json()).operations;
+
 async function expectContention(signature: string, name: string): Promise<void> {
   const metrics = await (await fetch(metricsUrl)).text();
   expect(metrics).toMatch(
     new RegExp(`conflicts_total{operation="${name}",space="couriers",outcome="repeated"} [1-9]`),
   );
-  const listed: unknown = await (await fetch(`${gateway.url}/operations.json`)).json();
   const contention = { turnWaitMs: expect.any(Number), conflictsBySpace: { couriers: expect.any(Number) } };
-  expect(listed).toMatchObject({
-    operations: expect.arrayContaining([expect.objectContaining({ signature, contention })]),
-  });
+  expect(await listOperations()).toContainEqual(expect.objectContaining({ signature, contention }));
 }
 
 test('each order gets a courier of its own, in the first attempt of its task', alsoOnTarantool2, async () => {
@@ -101,6 +107,13 @@ test('each order gets a courier of its own, in the first attempt of its task', a
   }
   await Promise.all(reports);
   await expectContention('task dispatch', 'dispatch');
+  expect(await listOperations()).toContainEqual(
+    expect.objectContaining({
+      signature: 'task dispatch',
+      rowsExamined: expect.toSatisfy((rows: number) => rows >= orderCount * courierIds.length),
+      largestRead: expect.objectContaining({ space: 'couriers', filter: ['is_free eq'] }),
+    }),
+  );
 });
 
 const move = () => fetch(`${gateway.url}/routes/move`, { method: 'POST' });
@@ -118,4 +131,23 @@ test('the contention of a route shows in its log line, the metrics and the list 
       turnWaitMs: expect.toSatisfy((ms: number) => ms >= 30),
     }),
   );
+});
+
+const findWait = () =>
+  logLines.find((line) => Object(line).operation === 'Report' && Object(line).turnWaitMs > 0);
+
+test('a plain write that waits for the turn of a call says so in its log line', async () => {
+  const ending = new AbortController();
+  async function keepReporting(): Promise<void> {
+    for (let position = 0; !ending.signal.aborted; position += 1)
+      await gateway.ask(
+        `mutation Report { updateCourier(input: { id: 2, position: ${position} }) { bookmark } }`,
+      );
+  }
+  // A call holds its row only after it has lost to the reports twice.
+  async function moveUntilHeld(): Promise<void> {
+    while (findWait() === undefined) await gateway.ask('mutation { moveSlowly }');
+  }
+  await Promise.all([keepReporting(), moveUntilHeld().finally(() => ending.abort())]);
+  expect(findWait()).toMatchObject({ msg: 'Slow operation', contendedSpace: 'couriers', runs: 1 });
 });

@@ -6,7 +6,7 @@ import {
 } from '@opentelemetry/sdk-trace-base';
 import { getOperationAST, parse } from 'graphql';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ContentionTally } from '../../../src/observability/contention-tally.js';
+import { AttemptTally } from '../../../src/observability/attempt-tally.js';
 import { OperationTracker } from '../../../src/graphql/operation-tracker.js';
 import type { FinishedCall, FinishedWait } from '../../../src/observability/cluster-source.js';
 import type { TraceContext } from '../../../src/observability/operation-observer.js';
@@ -163,7 +163,7 @@ test('each attempt at a task has its own trace, with its calls and the code of i
     const end = attempts.began({ name, id: 'a', attempt: 2 });
     await new Promise(setImmediate);
     call(`call of ${name}`);
-    end({ durationMs: 1, result, contention: new ContentionTally() });
+    end({ durationMs: 1, result, tally: new AttemptTally() });
   }
   await Promise.all([
     runAttempt('mail', { outcome: 'retried', failure: { code: 'TIMEOUT' } }),

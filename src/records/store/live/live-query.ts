@@ -213,7 +213,7 @@ export class LiveQuery<T> implements SpaceListener {
   }
 
   #reportWideWatch({ name }: Space, reason: WideWatchReason): void {
-    this.#request.observer?.reportWideWatch(name, reason);
+    this.#request.observer?.reportWideWatch?.(name, reason);
   }
 
   #scheduleRun(delayMs: number): void {
@@ -277,7 +277,8 @@ export class LiveQuery<T> implements SpaceListener {
       const readExternal: ExternalReader = (external) => this.#readExternal(run, external);
       const result = await this.#request.execute(run, deadlineAt, readExternal);
       const outcome = await this.#completeRun(result, run, check);
-      if (outcome !== null) observer?.reportLiveRun({ outcome, cause, durationMs: clock.now() - startedAt });
+      if (outcome !== null)
+        observer?.reportLiveRun?.({ outcome, cause, durationMs: clock.now() - startedAt });
     } finally {
       check.close();
       if (this.#check === check) this.#check = null;

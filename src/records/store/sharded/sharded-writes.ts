@@ -1,6 +1,6 @@
 import type { Clock } from '../../../base/clock.js';
 import { toOutcomeUnknownError, type FailedAttempts } from '../../../replicaset/errors.js';
-import type { ReplicaSetRequestOptions } from '../../../replicaset/replica-set.js';
+import type { ReplicaSetRequestOptions, RetriedWriteOptions } from '../../../replicaset/replica-set.js';
 import { homeBucket, type BucketRouter } from '../../../shards/bucket-router.js';
 import { hashToBucket } from '../../../shards/hash.js';
 import { isRejected, type Reply } from '../../../tarantool/reply.js';
@@ -75,7 +75,7 @@ export class ShardedWrites {
    * Reads what the writing node cannot see on other shards, and sends the write. Rejects like `ReplicaSet.write`,
    * like a read, or with SeveralShardsError.
    */
-  async send(request: WriteRequest, write: Write, options: ReplicaSetRequestOptions): Promise<Reply> {
+  async send(request: WriteRequest, write: Write, options: RetriedWriteOptions): Promise<Reply> {
     let prepared: WriteRequest;
     try {
       prepared = await this.#prepare(request, write, options);
@@ -88,11 +88,7 @@ export class ShardedWrites {
     return this.#sendPrepared(prepared, write, options);
   }
 
-  async #addTaskStarts(
-    prepared: WriteRequest,
-    write: Write,
-    options: ReplicaSetRequestOptions,
-  ): Promise<void> {
+  async #addTaskStarts(prepared: WriteRequest, write: Write, options: RetriedWriteOptions): Promise<void> {
     if (prepared.task_starts === undefined || write.mode !== 'code' || write.enqueued === undefined) return;
     const scope = { ...options, shards: this.#router.shards.all, clock: this.#scope.clock };
     prepared.task_starts = encodeTaskStarts(await completeTaskStarts(write.enqueued, scope));
@@ -102,7 +98,7 @@ export class ShardedWrites {
   async #findStoredReply(
     request: WriteRequest,
     write: Write,
-    options: ReplicaSetRequestOptions,
+    options: RetriedWriteOptions,
   ): Promise<Reply | null> {
     const owner = this.#router.map.findOwner(this.#chooseFirstBucket(request, write));
     if (owner?.replicaSet.view.leader == null) return null;
@@ -113,11 +109,7 @@ export class ShardedWrites {
     }).catch(() => null);
   }
 
-  async #prepare(
-    request: WriteRequest,
-    write: Write,
-    options: ReplicaSetRequestOptions,
-  ): Promise<WriteRequest> {
+  async #prepare(request: WriteRequest, write: Write, options: RetriedWriteOptions): Promise<WriteRequest> {
     const { spaces } = this.#scope;
     // Findings are facts that the writing node needs from other shards, such as whether a referenced row exists.
     const needsLookups = write.steps.some((step) => needsFindings(step, spaces));
@@ -133,11 +125,7 @@ export class ShardedWrites {
     return prepared;
   }
 
-  async #sendPrepared(
-    prepared: WriteRequest,
-    write: Write,
-    options: ReplicaSetRequestOptions,
-  ): Promise<Reply> {
+  async #sendPrepared(prepared: WriteRequest, write: Write, options: RetriedWriteOptions): Promise<Reply> {
     const sendTo = (bucket: number) => this.#sendToBucket({ ...prepared, bucket }, write, options);
     let reply = await sendTo(this.#chooseFirstBucket(prepared, write));
     // If the rows are on another shard than the first bucket, the node rejects with FORWARDED, and names the bucket of the rows.
@@ -228,10 +216,13 @@ export class ShardedWrites {
   async #sendToBucket(
     request: WriteRequest & { readonly bucket: number },
     write: Write,
-    options: ReplicaSetRequestOptions,
+    options: RetriedWriteOptions,
   ): Promise<Reply> {
     const attempts: FailedAttempts[] = [];
-    const onRetried = (failed: readonly FailedAttempts[]) => void attempts.push(...failed);
+    const onRetried = (failed: readonly FailedAttempts[]) => {
+      attempts.push(...failed);
+      options.onRetried?.(failed);
+    };
     try {
       return await this.#router.callBucketOwner(request.bucket, options, (shard) => {
         for (const space of write.spaces) assertSameSharding(space, shard, this.#router.bucketCount);

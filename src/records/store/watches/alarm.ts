@@ -100,7 +100,7 @@ export class Alarm implements SpaceListener, ImpactReceiver {
 
   receive({ change, wideReason }: Impact): void {
     if (wideReason !== null && this.isSet)
-      this.#options.observer?.reportWideWatch(change.space.name, wideReason);
+      this.#options.observer?.reportWideWatch?.(change.space.name, wideReason);
     this.skipChanges();
     this.#ring();
   }

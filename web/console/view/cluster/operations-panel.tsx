@@ -109,14 +109,14 @@ function LiveRuns({ needlessRuns, runsBySpace, needlessRunsBySpace }: NonNullabl
   );
 }
 
-/** Tells how long custom code has waited for busy rows, and which spaces have made it run again. */
+/** Tells how long an operation has waited for busy rows, and which spaces have made it run again. */
 function Contention({ turnWaitMs, conflictsBySpace }: NonNullable<OperationCost['contention']>) {
   const conflicts = Object.entries(conflictsBySpace).toSorted(([, a], [, b]) => b - a);
   const conflictTexts = conflicts.map(([space, count]) => `${space} (${formatCount(count)})`);
   return (
     <p class="muted">
       All calls together waited for busy rows: {formatLag(turnWaitMs / 1_000)}
-      {conflicts.length > 0 && `; run again after changes of: ${conflictTexts.join(', ')}`}
+      {conflicts.length > 0 && `; extra runs after changes of: ${conflictTexts.join(', ')}`}
     </p>
   );
 }
