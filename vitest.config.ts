@@ -12,8 +12,6 @@ const browser = 'test/support/setup/browser-setup.ts';
 
 // Tests create many short-lived objects, so a larger young generation needs fewer collections.
 const execArgv = ['--max-semi-space-size=64'];
-// Tests run most code too briefly to gain from its optimization. Delaying that saves a sixth of the time. Later versions lack the flag.
-if (process.versions.node.startsWith('20.')) execArgv.push('--interrupt-budget=2000000');
 
 /** Stages run one after another. The projects of a stage share its workers, and start in the order of their names. */
 const stages = {
@@ -73,7 +71,8 @@ const isRecordingRelease = process.env['RELEASE'] !== undefined;
 export default defineConfig({
   test: {
     // Otherwise each project compiles the sources again.
-    experimental: { fsModuleCache: true, fsModuleCachePath: 'dist/.test-modules' },
+    fsModuleCache: true,
+    fsModuleCachePath: 'dist/.test-modules',
     globalSetup: ['test/support/setup/build-setup.ts'],
     reporters: ['default', new SkipReporter(process.env['TEST_RESULTS']), new FailureReporter()],
     projects: [

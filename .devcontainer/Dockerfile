@@ -1,4 +1,4 @@
-FROM node:24-bookworm
+FROM node:26-bookworm
 
 # Debian has no Tarantool for arm64, such as Apple silicon. This image is for arm64 and x86-64, and its program is linked statically.
 COPY --from=tarantool/tarantool:3.8.0 /usr/bin/tarantool /usr/local/bin/tarantool

@@ -5,7 +5,7 @@
 
 # Collects the package, which includes its dependencies, and the project with its files and installed packages.
 # A file that only its owner can read is a secret, and is left out. Such code stays, so that the gateway fails instead of lacking it.
-FROM node:24.21.0-bookworm-slim AS package
+FROM node:26.15.1-bookworm-slim AS package
 WORKDIR /source
 COPY . .
 RUN mkdir -p ../package ../project operations migrations \
@@ -22,7 +22,7 @@ RUN mkdir -p ../package ../project operations migrations \
     && tar -xzf ../employee-gateway-*.tgz -C ../package --strip-components=1; \
   fi
 
-FROM node:24.21.0-bookworm-slim AS gateway
+FROM node:26.15.1-bookworm-slim AS gateway
 ENV NODE_ENV=production \
   HOST=0.0.0.0 \
   PORT=4000 \

@@ -23,7 +23,7 @@ jobs:
     runs-on: ubuntu-24.04
     # Debian 12 packages Tarantool 2.6 and Chromium. The tests make network namespaces, mount small disks and attach strace.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     timeout-minutes: 240
     needs: tarantool3
@@ -83,7 +83,7 @@ jobs:
       fail-fast: false
       matrix:
         # The long-term releases that "engines" in package.json allows.
-        node: [20, 22, 24, 26]
+        node: [26]
     runs-on: ubuntu-24.04
     container:
       image: node:${{ matrix.node }}-bookworm

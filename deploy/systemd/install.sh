@@ -13,10 +13,8 @@ fail() {
 }
 
 require_node_js() {
-  /usr/bin/node -e '
-    const [major, minor] = process.versions.node.split(".").map(Number);
-    process.exit(major >= 24 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19) ? 0 : 1);
-  ' 2>/dev/null || fail 'Install Node.js 20.19+, 22.12+ or 24+ as /usr/bin/node'
+  /usr/bin/node -e 'process.exit(Number.parseInt(process.versions.node, 10) >= 26 ? 0 : 1)' 2>/dev/null ||
+    fail 'Install Node.js 26 or later as /usr/bin/node'
 }
 
 # True if $1, the first line of `tarantool --version`, names a version that is safe in a failover.

@@ -2,11 +2,14 @@
  * Binds keys to issuers. A JWK with the member `iss`, a string or a list, verifies only the tokens of those issuers. The member `issuer`
  * of Entra ID is ignored: it can be a template, and the same key also signs tokens of version 1, which have another issuer.
  */
-import type { JsonWebKey } from 'node:crypto';
+import type { webcrypto } from 'node:crypto';
 import { createLocalJWKSet, decodeJwt, errors, type FlattenedJWSInput, type JWTVerifyGetKey } from 'jose';
 
 /** The key of a token is known, but not for the token's issuer. */
 export class OtherIssuerKeyError extends errors.JWKSNoMatchingKey {}
+
+/** Keys can have further members, such as `kid` and `iss`. */
+export type JsonWebKey = webcrypto.JsonWebKey & Readonly<Record<string, unknown>>;
 
 const isUnbound = (key: JsonWebKey): boolean => key['iss'] === undefined;
 

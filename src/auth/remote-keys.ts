@@ -1,4 +1,3 @@
-import type { JsonWebKey } from 'node:crypto';
 import {
   createRemoteJWKSet,
   customFetch,
@@ -11,7 +10,13 @@ import type { Clock } from '../base/clock.js';
 import { asObject } from '../base/json.js';
 import type { Log } from '../observability/log.js';
 import { AuthenticationUnavailableError } from './errors.js';
-import { createKeyFinder, describeUnboundKeys, disableIfUnbound, keyBindingAdvice } from './key-issuers.js';
+import {
+  createKeyFinder,
+  describeUnboundKeys,
+  disableIfUnbound,
+  keyBindingAdvice,
+  type JsonWebKey,
+} from './key-issuers.js';
 import { selectUsableKeys } from './static-keys.js';
 import type { TokenKeys } from './verify-token.js';
 

@@ -1,15 +1,9 @@
-import {
-  createPublicKey,
-  createSecretKey,
-  type JsonWebKey,
-  type JsonWebKeyInput,
-  type KeyObject,
-} from 'node:crypto';
+import { createPublicKey, createSecretKey, type JsonWebKeyInput, type KeyObject } from 'node:crypto';
 import { createLocalJWKSet, type JWTVerifyGetKey } from 'jose';
 import { asError } from '../base/errors.js';
 import { isObject, parseJson } from '../base/json.js';
 import { listKeyAlgorithms, type Algorithm } from './algorithms.js';
-import { assertKeyOfIssuer, createKeyFinder } from './key-issuers.js';
+import { assertKeyOfIssuer, createKeyFinder, type JsonWebKey } from './key-issuers.js';
 import type { TokenKeys } from './verify-token.js';
 
 /** The keys for token verification that a file contains. Unlike keys at a URL, they never change. */
@@ -129,7 +123,7 @@ function findPemBlocks(text: string): PemBlock[] {
 
 function convertPemToJwk({ label, pem }: PemBlock): JsonWebKey {
   try {
-    return createPublicKey(pem).export({ format: 'jwk' });
+    return { ...createPublicKey(pem).export({ format: 'jwk' }) };
   } catch {
     // Curve parameters and RSA-PSS keys have no JWK form. `selectUsableKeys` reports the label as an unsupported type.
     return { kty: label };

@@ -34,26 +34,9 @@ export const systemClock: Clock = {
 /**
  * Returns a signal that aborts with a TimeoutError after `limitMs`, or earlier with the reason of another signal. Its timer does not
  * keep the process alive.
- *
- * AbortSignal.any() with AbortSignal.timeout() can lose the timeout to garbage collection on Node 20
- * (https://github.com/nodejs/node/issues/57736).
  */
-export function createTimeoutSignal(limitMs: number, ...otherSignals: readonly AbortSignal[]): AbortSignal {
-  const controller = new AbortController();
-  const abort = (reason: unknown): void => {
-    clearTimeout(timer);
-    for (const { signal, listener } of subscriptions) signal.removeEventListener('abort', listener);
-    controller.abort(reason);
-  };
-
-  const timer = setTimeout(() => abort(new DOMException('Timed out', 'TimeoutError')), limitMs).unref();
-  const subscriptions = otherSignals.map((signal) => ({ signal, listener: () => abort(signal.reason) }));
-  for (const { signal, listener } of subscriptions) {
-    if (signal.aborted) listener();
-    else signal.addEventListener('abort', listener);
-  }
-  return controller.signal;
-}
+export const createTimeoutSignal = (limitMs: number, ...otherSignals: readonly AbortSignal[]): AbortSignal =>
+  AbortSignal.any([AbortSignal.timeout(Math.max(0, Math.ceil(limitMs))), ...otherSignals]);
 
 /** Settles like `run`, or rejects with the result of `createError` after `limitMs`. */
 export async function runWithTimeout<T>(

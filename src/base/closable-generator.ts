@@ -22,6 +22,9 @@ export function createGenerator<T>(
       throw error;
     },
     [Symbol.asyncIterator]: () => generator,
+    async [Symbol.asyncDispose]() {
+      await close();
+    },
   };
   return generator;
 }

@@ -4,8 +4,8 @@ import { buildJsonRoot, type JsonSources, parseJsonExactly } from '../client/esc
  * Replaces the global `JSON.parse` where it misreads keys with escapes; escaped-keys.ts explains that bug. Libraries, custom code and
  * Node's own `Request.json()` look the function up at each call, so the replacement reaches them too, and no caller can forget it.
  *
- * Node.js 20 and 22 keep their own function. This file and escaped-keys.ts can go once `misreadsEscapedKeys` is false on each version that
- * `engines` of package.json allows, and in the browsers of the clients. It is true on Node.js 26.10.
+ * This file can go once `misreadsEscapedKeys` is false on each version that `engines` of package.json allows. It is true on Node.js 26.10,
+ * and false on 26.15. escaped-keys.ts must stay for as long as the browsers of the clients have the bug.
  */
 
 /** `source` is the text of a string, number, boolean or null that no earlier call of the reviver has replaced. */
@@ -27,7 +27,7 @@ function misreadsEscapedKeys(): boolean {
 
 /** Returns a `JSON.parse` that corrects the results of `nativeParse`, and has its errors. */
 export function createRepairedParse(nativeParse: JSON['parse']): JSON['parse'] {
-  return function parse(input: unknown, reviver?: (key: string, value: unknown) => unknown): unknown {
+  return function parse(input: unknown, reviver?: Reviver): unknown {
     // Callers also pass buffers.
     const text = typeof input === 'string' ? input : String(input);
     if (typeof reviver !== 'function') return parseJsonExactly(text, nativeParse);

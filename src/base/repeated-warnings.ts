@@ -1,5 +1,3 @@
-import { groupBy } from './group-by.js';
-
 /** What a warning can call a space. */
 interface NamedSpace {
   readonly name: string;
@@ -37,7 +35,7 @@ export function mergeRepeatedWarnings(warnings: readonly string[], spaces: reado
   );
 
   const replacements = new Map<number, string | null>();
-  for (const [text, alike] of groupBy(templates, (template) => template.text)) {
+  for (const [text, alike] of Map.groupBy(templates, (template) => template.text)) {
     const unmerged = alike.filter(({ position }) => !replacements.has(position));
     const names = new Set(unmerged.map(({ spaceName }) => spaceName));
     if (names.size < minSpaceCount) continue;

@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 import { repairJsonParse } from '../base/json-parse-repair.js';
+import { assertSupportedNode } from '../base/node-version.js';
 import { type CommandInvocation, parseCommandLine } from './command-line.js';
 import { exitCodes } from './exit-codes.js';
 import { runCommand } from './run-command.js';
@@ -27,6 +28,7 @@ switch (commandLine.kind) {
 
 async function runAndExit({ command, load, args }: CommandInvocation): Promise<never> {
   await runCommand(async (shutdown) => {
+    assertSupportedNode();
     const { projectSettings = 'while start runs' } = commandsByName.get(command) ?? {};
     if (projectSettings !== 'never') {
       const { loadProjectSettings } = await import('./project-settings.js');

@@ -16,7 +16,6 @@ export interface TokenCall {
 interface Storage {
   run<Value>(calls: readonly TokenCall[], work: () => Value): Value;
   getStore(): readonly TokenCall[] | undefined;
-  disable(): void;
 }
 
 class SynchronousStorage implements Storage {
@@ -35,13 +34,10 @@ class SynchronousStorage implements Storage {
   getStore(): readonly TokenCall[] | undefined {
     return this.#calls;
   }
-
-  disable(): void {}
 }
 
 /** Null until the first call of `getToken`. */
 let storage: Storage | null = null;
-let pendingCount = 0;
 
 /** Returns the calls of `getToken` within which the current code runs. */
 export function listEnclosingCalls(): readonly TokenCall[] {
@@ -55,14 +51,10 @@ export async function runTokenCall<Value>(
 ): Promise<Awaited<Value>> {
   const call = { ...fields, isPending: true };
   storage ??= createStorage();
-  pendingCount += 1;
   try {
     return await storage.run([...enclosing, call], work);
   } finally {
     call.isPending = false;
-    pendingCount -= 1;
-    // Before Node.js 24, an enabled storage slows down every promise of the process.
-    if (pendingCount === 0) storage.disable();
   }
 }
 
@@ -73,10 +65,7 @@ function createStorage(): Storage {
   if (typeof getBuiltinModule !== 'function') return new SynchronousStorage();
   try {
     const { AsyncLocalStorage } = getBuiltinModule('node:async_hooks');
-    const asynchronous: Storage = new AsyncLocalStorage();
-    // Runtimes that imitate Node.js can lack this method.
-    asynchronous.disable();
-    return asynchronous;
+    return new AsyncLocalStorage();
   } catch {
     return new SynchronousStorage();
   }

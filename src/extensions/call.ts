@@ -60,12 +60,11 @@ function openStore(rows: CustomOperation['rows'], callerStore: Store): Store {
 export const createCallContext = (
   { rows }: Pick<CustomOperation, 'rows'>,
   context: CustomOperationContext,
-): CustomCallContext =>
-  // In Node.js 20, a new key after a leading spread gives each object its own hidden class, which slows down all code that reads it.
-  Object.assign({}, context, {
-    store: openStore(rows, context.store),
-    plainRows: new PlainRows(context.store),
-  });
+): CustomCallContext => ({
+  ...context,
+  store: openStore(rows, context.store),
+  plainRows: new PlainRows(context.store),
+});
 
 /** Resolves to the result of `call`. Rejects with the error of `call`, or with OperationDeadlineError. */
 export async function callWithDeadline<T>(

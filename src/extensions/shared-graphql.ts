@@ -30,7 +30,7 @@ export function shareGraphQL(): void {
     return versionInfo?.major === graphql.versionInfo.major;
   };
 
-  // oxlint-disable-next-line typescript/no-deprecated -- the only hook of Node 20 that `require` and `import` both pass
+  // oxlint-disable-next-line typescript/no-deprecated -- `require` and `import` both pass this hook, and it can replace the exports
   const { extensions } = require;
   const loadOriginal = extensions['.js'];
   extensions['.js'] = (module, file) => {

@@ -32,7 +32,7 @@ import { getOperationsFolder, type ProjectConfig } from './load.js';
 
 /** The options of the generated tsconfig.json. Without a tsconfig.json, an editor does not find spaces.d.ts. */
 const compilerOptions = {
-  target: 'ES2023',
+  target: 'ES2025',
   module: 'preserve',
   strict: true,
   // Refuses undefined as the value of a filter condition.

@@ -56,7 +56,7 @@ const nodeServerOptions = {
   maxHeaderSize: maxHeadBytes,
   // How often Node.js looks for requests that have exceeded their time. Its default would add up to 30 s to that limit.
   connectionsCheckingInterval: 1_000,
-  // A request that offers another protocol, such as `Upgrade: h2c`, is served as plain HTTP. Node.js 20 ignores this option.
+  // A request that offers another protocol, such as `Upgrade: h2c`, is served as plain HTTP.
   shouldUpgradeCallback: asksForWebSocket,
 };
 

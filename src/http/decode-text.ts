@@ -16,9 +16,7 @@ export function findCharset(contentType: string): string | undefined {
 /** Decodes the message of a client. Invalid bytes are a failure and are never replaced, because the text would be stored garbled. */
 export function decodeMessage(bytes: Buffer, charset = 'utf-8'): string | DecodingFailure {
   try {
-    const decoder = new TextDecoder(charset, { fatal: true });
-    // Without `stream`, Node.js 20 decodes windows-1252 as Latin-1, which has no euro sign.
-    return decoder.decode(bytes, { stream: decoder.encoding === 'windows-1252' });
+    return new TextDecoder(charset, { fatal: true }).decode(bytes);
   } catch (error) {
     if (error instanceof RangeError)
       return { problem: 'has an unknown charset: use UTF-8', isUnknownCharset: true };

@@ -94,8 +94,11 @@ function compareScalars(first: MsgpackScalar, second: MsgpackScalar, part: Index
   if (hasDecimalString) return compareExactly(a, b);
   if (isStringOrBytes(a) && isStringOrBytes(b)) return compareStrings(a, b, part.collation);
 
-  if (a < b) return -1;
-  return a > b ? 1 : 0;
+  // Only numbers and booleans are left.
+  const x = typeof a === 'bigint' ? a : Number(a);
+  const y = typeof b === 'bigint' ? b : Number(b);
+  if (x < y) return -1;
+  return x > y ? 1 : 0;
 }
 
 /** Creates a comparator that orders tuples by the first of the parts in which they differ. */

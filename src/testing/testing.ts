@@ -2,6 +2,7 @@
  * The public module `employee-gateway/testing` (docs/testing.md), with which a project's tests start a real gateway and its
  * Tarantool nodes. The type declarations of this file are published alone, so its exports must not use imported types.
  */
+import { assertSupportedNode } from '../base/node-version.js';
 import { parseJsonExactly } from '../client/escaped-keys.js';
 import { GatewayProcess } from './gateway-process.js';
 
@@ -176,6 +177,7 @@ export async function startTestGateway({
   env,
   oneClock = true,
 }: TestGatewayOptions = {}): Promise<TestGateway> {
+  assertSupportedNode();
   if (typeof oneClock !== 'boolean') throw new TypeError('oneClock must be true or false');
 
   // A rate limit would also count the requests of earlier tests.

@@ -7,11 +7,6 @@ const dayMs = 86_400_000;
 
 /** Returns a text such as `2026-01-31T14:05:00+01:00`. Swedish dates are those of ISO 8601. */
 function readClock(time: number, timeZone: string): string {
-  // Intl of Node.js 20 takes no offset as a zone.
-  if (/^[+-]/.test(timeZone)) {
-    const offsetMs = -Date.parse(`1970-01-01T00:00${timeZone}`);
-    return readClock(time + offsetMs, 'UTC').replace('+00:00', timeZone);
-  }
   const options = {
     year: 'numeric',
     month: '2-digit',

@@ -27,8 +27,9 @@ const alias = {
   graphql$: 'graphql/index.mjs',
   // Outside of production, each failed test of a type also looks for a second copy of graphql. The bundle has one copy.
   '../jsutils/instanceOf.mjs': join(dist, 'tools/build/instance-of.js'),
-  // Its default build contains minified copies of six libraries, of unknown versions.
+  // Their default builds contain minified copies of other libraries, of unknown versions.
   glob$: 'glob/raw',
+  minimatch$: 'minimatch/raw',
   // In a bundle it does not find Node's SHA-256, and Apollo Server would hash each document in JavaScript.
   '@apollo/utils.createhash': join(dist, 'tools/build/create-hash.js'),
 };

@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { groupBy } from '../../src/base/group-by.js';
 import { remedies } from './needs.js';
 
 export const fileResultSchema = z.object({
@@ -27,7 +26,7 @@ export function findSkips(
   excusedNeeds: readonly string[],
 ): { expected: readonly Skip[]; unexpected: readonly Skip[] } {
   const allRuns = results.flatMap(({ file, tests }) => tests.map((test) => ({ file, ...test })));
-  const runsByTest = groupBy(allRuns, ({ file, name }) => `${file} > ${name}`);
+  const runsByTest = Map.groupBy(allRuns, ({ file, name }) => `${file} > ${name}`);
   const isExcused = ({ missingNeeds }: Skip) => missingNeeds.every((need) => excusedNeeds.includes(need));
 
   const expected: Skip[] = [];
@@ -52,11 +51,11 @@ export function findSkips(
 /** Returns a heading for each reason, and below it each file with the number of its skipped tests. */
 export function describeSkips(skips: readonly Skip[]): readonly string[] {
   const lines: string[] = [];
-  for (const [reason, skipsForReason] of groupBy(skips, describeReason)) {
+  for (const [reason, skipsForReason] of Map.groupBy(skips, describeReason)) {
     const missingNeeds = skipsForReason[0]?.missingNeeds ?? [];
     const advice = missingNeeds.flatMap((need) => remedies.get(need) ?? []);
     lines.push([`Skipped ${reason}.`, ...advice].join(' '));
-    for (const [file, { length }] of groupBy(skipsForReason, (skip) => skip.file))
+    for (const [file, { length }] of Map.groupBy(skipsForReason, (skip) => skip.file))
       lines.push(`  ${file} (${length} ${length === 1 ? 'test' : 'tests'})`);
   }
   return lines;

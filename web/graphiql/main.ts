@@ -3,15 +3,16 @@
 import 'graphiql/setup-workers/vite';
 import 'graphiql/style.css';
 import './page.css';
-import { type Fetcher, StorageAPI } from '@graphiql/toolkit';
-import { GraphiQL } from 'graphiql';
-import { getOperationAST } from 'graphql';
+import { StorageAPI, type Transport, type TransportRequest, type TransportResponse } from '@graphiql/toolkit';
+import { GraphiQL, HISTORY_PLUGIN, QUERY_BUILDER_PLUGIN } from 'graphiql';
+import { type ExecutionResult, getOperationAST } from 'graphql';
 import { createElement, useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
+import { asObject } from '../../src/base/json.js';
 import { repairKeys } from '../editor-keys.js';
 import { ignoreRepeatedPresses } from '../editor-mutations.js';
-import { decideDelivery, listOperations, parseOrNull } from '../editor-operation.js';
-import { toErrorResult } from '../editor-results.js';
+import { decideDelivery, type EditorRequest, parseOrNull } from '../editor-operation.js';
+import { type ResultListener, toErrorResult } from '../editor-results.js';
 import { loadSchemaText } from '../editor-schema.js';
 import { reportGatewayProblems } from '../editor-status.js';
 import { chooseEditorStorage } from '../editor-storage.js';
@@ -22,40 +23,64 @@ import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
 import { shareViewer } from '../viewer-sharing.js';
-import { findFocusedEditor, hintSelector } from './monaco.js';
+import { findFocusedEditor, hintSelector, repairKeyboardEntry } from './monaco.js';
 import { openStorage } from './storage.js';
 import { noteTabs, runInSelectedTab, stopOutdatedRun, type Tabs } from './tab-runs.js';
 import { gatewayEndpoint, openTransport, post, type RunOperation } from './transport.js';
 import { parseIntrospection, repairWorkerSchema } from './worker-schema.js';
 
-/** Simulates GraphiQL's keyboard shortcut. Passing a new `fetcher` would close the open page of the documentation. */
+/** Simulates GraphiQL's keyboard shortcut. Passing a new `transport` would close the open page of the documentation. */
 function reloadSchema(): void {
   dispatchEvent(new KeyboardEvent('keydown', { ctrlKey: true, key: 'R' }));
 }
 
-/**
- * Creates the function through which GraphiQL sends its requests. That function parses the text again, because GraphiQL debounces its own
- * parser: right after an edit it could use the previous operation name, or send a subscription over HTTP.
- */
-function createFetcher(runOperation: RunOperation): Fetcher {
-  return ({ query, variables = {}, operationName: givenName = null }, options) => {
-    const document = parseOrNull(query);
-    const operations = document === null ? [] : listOperations(document);
-    const operationName = operations.length === 1 ? (operations[0]?.name?.value ?? null) : givenName;
-    const headerEntries = Object.entries(options?.headers ?? {});
-    const headers = Object.fromEntries(headerEntries.map(([name, value]) => [name.toLowerCase(), value]));
-    const request = { endpoint: gatewayEndpoint, headers, body: { query, variables, operationName } };
+function toEditorRequest({
+  query,
+  variables = {},
+  operationName = null,
+  headers = {},
+}: TransportRequest): EditorRequest {
+  const headerEntries = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]);
+  return {
+    endpoint: gatewayEndpoint,
+    headers: Object.fromEntries(headerEntries),
+    body: { query, variables, operationName },
+  };
+}
 
-    // GraphiQL passes a document with each operation of a tab, but not with its own request for the schema.
-    const loadsSchema = givenName === 'IntrospectionQuery' && options?.documentAST === undefined;
-    if (loadsSchema) {
+function toResponse(result: unknown, startedAt: number): TransportResponse {
+  const body: ExecutionResult = asObject(result);
+  return {
+    ok: body.errors === undefined,
+    body,
+    timing: { totalMs: performance.now() - startedAt },
+    size: {},
+  };
+}
+
+/** Creates the object through which GraphiQL sends its requests. */
+function createTransport(runOperation: RunOperation): Transport {
+  async function* send(given: TransportRequest): AsyncGenerator<TransportResponse> {
+    const startedAt = performance.now();
+    const request = toEditorRequest(given);
+
+    // GraphiQL passes a signal with each operation of a tab, but not with its own request for the schema.
+    if (given.signal === undefined) {
       const fetchText = async (): Promise<string> => (await post(request, null)).text();
-      return parseIntrospection(loadSchemaText(fetchText, reloadSchema)).catch(toErrorResult);
+      const result = await parseIntrospection(loadSchemaText(fetchText, reloadSchema)).catch(toErrorResult);
+      yield toResponse(result, startedAt);
+      return;
     }
 
-    const delivery = decideDelivery(document === null ? null : getOperationAST(document, operationName));
-    return runInSelectedTab((listener) => runOperation({ ...request, delivery }, listener), delivery);
-  };
+    const document = parseOrNull(given.query);
+    const delivery = decideDelivery(
+      document === null ? null : getOperationAST(document, given.operationName),
+    );
+    const run = (listener: ResultListener) => runOperation({ ...request, delivery }, listener);
+    for await (const result of runInSelectedTab(run, { delivery, stopSignal: given.signal }))
+      yield toResponse(result, startedAt);
+  }
+  return { url: gatewayEndpoint, method: 'POST', supportedMethods: ['POST'], send };
 }
 
 let shownTabIndex = 0;
@@ -69,6 +94,9 @@ function onTabChange(tabs: Tabs): void {
     document.querySelector('.graphiql-tab-active')?.scrollIntoView({ block: 'nearest' }),
   );
 }
+
+/** The plugin for collections is left out: it stores and exports the headers of a tab, in which a user types real tokens. */
+const plugins = [HISTORY_PLUGIN, QUERY_BUILDER_PLUGIN];
 
 const otherPages = [
   { href: './', name: 'Console' },
@@ -100,7 +128,7 @@ const root = document.querySelector('#root');
 if (root !== null) {
   document.title = `GraphiQL · ${await loadProjectName()}`;
   await shareViewer();
-  const fetcher = createFetcher(openTransport());
+  const transport = createTransport(openTransport());
   const spaces = await fetchSpaces();
   await chooseEditorStorage(spaces);
   const referredIds = await fetchReferredIds(spaces ?? []);
@@ -119,11 +147,14 @@ if (root !== null) {
   history.replaceState(null, '', location.pathname);
 
   const defaultTabs = examples.map(({ query, variables = null }) => ({ query, variables }));
-  const logo = createElement(GraphiQL.Logo, null, createElement(PageLinks));
+  const brand = createElement(PageLinks);
   repairWorkerSchema();
-  createRoot(root).render(createElement(GraphiQL, { fetcher, storage, defaultTabs, onTabChange }, logo));
-  ignoreRepeatedPresses('.graphiql-execute-button');
+  createRoot(root).render(
+    createElement(GraphiQL, { transport, storage, plugins, brand, defaultTabs, onTabChange }),
+  );
+  ignoreRepeatedPresses('.graphiql-execute-button-primary');
   repairKeys({ hintSelector, findFocusedEditor, stopOutdatedRun });
+  repairKeyboardEntry();
 
   reportGatewayProblems();
   void watchSchema(reloadSchema);

@@ -9,6 +9,8 @@ interface TextModel {
 
 interface MonacoEditor {
   getRawOptions(): { readonly readOnly?: boolean };
+  getContainerDomNode(): Element;
+  focus(): void;
   hasTextFocus(): boolean;
   getValue(): string;
   getModel(): TextModel;
@@ -53,6 +55,24 @@ function listWritableEditors(): readonly MonacoEditor[] {
 /** Returns the query, the variables and the headers of the selected tab as one text. */
 export const serializeTab = (): string =>
   JSON.stringify(listWritableEditors().map((editor) => editor.getValue()));
+
+/**
+ * The Tab key stops at the frame of an editor, and Enter leads into it. GraphiQL would focus a text area, which Monaco does not read in
+ * Chromium.
+ */
+export function repairKeyboardEntry(): void {
+  addEventListener('keydown', enterEditor, { capture: true });
+}
+
+function enterEditor(event: KeyboardEvent): void {
+  if (event.key !== 'Enter') return;
+  const editors = getMonaco()?.editor.getEditors() ?? [];
+  const editor = editors.find((candidate) => candidate.getContainerDomNode() === event.target);
+  if (editor === undefined) return;
+
+  event.preventDefault();
+  editor.focus();
+}
 
 export function findFocusedEditor(): FocusedEditor | null {
   const monaco = getMonaco();

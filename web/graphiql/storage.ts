@@ -53,7 +53,7 @@ export function openStorage(): GraphiqlStorage {
 const listOwnKeys = (storage: Storage): readonly string[] =>
   Object.keys(storage).filter((key) => key.startsWith('graphiql:'));
 
-/** Gives a new browser tab the texts of the tab that was selected last. GraphiQL would open that tab with empty editors. */
+/** Gives a new browser tab the texts of the tab that was selected last. Otherwise a reload would open what another browser tab has selected. */
 function selectLastUsedTab(): void {
   if ([...textKeys].some((key) => sessionStorage.getItem(key) !== null)) return;
 

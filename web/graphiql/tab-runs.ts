@@ -1,9 +1,5 @@
-/*
- * GraphiQL runs one operation at a time, and writes its results into whichever tab is selected. So an operation must end when its tab is
- * left. The status line says that it has ended.
- */
+/* GraphiQL runs one operation at a time, and ends it when its tab is left. The status line says that it has ended. */
 
-import type { Observable } from '@graphiql/toolkit';
 import { EventList, formatArrival, type ShownEvents } from '../editor-events.js';
 import type { Delivery } from '../editor-operation.js';
 import { type ResultListener, toErrorResult } from '../editor-results.js';
@@ -20,14 +16,8 @@ interface Run {
   /** The texts of the tab at the start. */
   readonly texts: string;
   readonly delivery: Delivery;
-  readonly signal: AbortSignal;
-  /** Aborts the signal, and tells GraphiQL that the operation has ended. */
+  /** Aborts the operation, and ends its results. */
   readonly stop: () => void;
-}
-
-interface Observer {
-  next(result: unknown): void;
-  complete(): void;
 }
 
 const notices: Readonly<Record<Delivery, string>> = {
@@ -45,59 +35,52 @@ export function noteTabs({ tabs, activeTabIndex }: Tabs): void {
   selectedTabId = tabs[activeTabIndex]?.id;
   if (currentRun === null) return;
 
-  const { tabId, delivery, signal, stop } = currentRun;
-  // GraphiQL has just stopped the run if the user has clicked an existing tab, even the selected tab.
-  if (tabId === selectedTabId && !signal.aborted) return;
-  stop();
+  // GraphiQL has just stopped the run if its tab was left. `currentRun` is cleared only in a microtask.
+  const { tabId, delivery } = currentRun;
   const isTabOpen = tabs.some(({ id }) => id === tabId);
-  if (isTabOpen) showNotice('run', notices[delivery]);
+  if (isTabOpen && tabId !== selectedTabId) showNotice('run', notices[delivery]);
 }
 
+/** GraphiQL sees the end in microtasks, and so before the next listener of a key event. */
 export function stopOutdatedRun(): void {
   if (currentRun !== null && currentRun.texts !== serializeTab()) currentRun.stop();
 }
 
-/** Returns the results of an operation that runs until the user stops it, or leaves the tab that is selected now. */
-export function runInSelectedTab(
+/** Yields what the selected tab shows for an operation, until that operation ends or is stopped. Each value replaces the previous one. */
+export async function* runInSelectedTab(
   runOperation: (listener: ResultListener) => Promise<void>,
-  delivery: Delivery,
-): Observable<object> {
-  function subscribe(given?: Observer | ((result: object) => void)) {
-    if (typeof given !== 'object') throw new TypeError('GraphiQL has passed no observer');
-    const observer = given;
-    const controller = new AbortController();
-    const { signal } = controller;
-    const run = { tabId: selectedTabId, texts: serializeTab(), delivery, signal, stop };
-    currentRun = run;
-    clearNotice('run');
+  { delivery, stopSignal }: { readonly delivery: Delivery; readonly stopSignal: AbortSignal },
+): AsyncGenerator {
+  const controller = new AbortController();
+  const signal = AbortSignal.any([stopSignal, controller.signal]);
+  const run = { tabId: selectedTabId, texts: serializeTab(), delivery, stop: () => controller.abort() };
+  currentRun = run;
+  clearNotice('run');
 
-    function unsubscribe(): void {
-      controller.abort();
-      // If a click on a tab has stopped the run, GraphiQL calls `noteTabs` before this microtask.
-      queueMicrotask(() => {
-        if (currentRun === run) currentRun = null;
-      });
-    }
-    function stop(): void {
-      if (signal.aborted) return;
-      unsubscribe();
-      observer.complete();
-    }
-    const events = new EventList((shown) => observer.next(toNewestFirst(shown)), signal);
-    function onResult(result: unknown): void {
-      if (signal.aborted) return;
-      if (delivery === 'events') events.add(result);
-      else observer.next(result);
-    }
+  const results = new ReadableStream({
+    start(queue) {
+      const events = new EventList((shown) => queue.enqueue(toNewestFirst(shown)), signal);
+      function onResult(result: unknown): void {
+        if (signal.aborted) return;
+        if (delivery === 'events') events.add(result);
+        else queue.enqueue(result);
+      }
+      signal.addEventListener('abort', () => queue.close());
 
-    // GraphiQL would show an exception with its stack.
-    void runOperation({ signal, onResult })
-      .catch((error: unknown) => onResult(toErrorResult(error)))
-      .then(() => events.render())
-      .then(stop);
-    return { unsubscribe };
+      // GraphiQL would show an exception with its stack.
+      void runOperation({ signal, onResult })
+        .catch((error: unknown) => onResult(toErrorResult(error)))
+        .then(() => events.render())
+        .then(run.stop);
+    },
+  }).getReader();
+
+  try {
+    for (let next = await results.read(); !next.done; next = await results.read()) yield next.value;
+  } finally {
+    run.stop();
+    if (currentRun === run) currentRun = null;
   }
-  return { subscribe };
 }
 
 /** Returns the events as one object, because GraphiQL shows one result, and would merge the items of an array. */

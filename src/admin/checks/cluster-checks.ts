@@ -1,4 +1,3 @@
-import { groupBy } from '../../base/group-by.js';
 import { findExposedNodeHost } from '../../config/access-mode.js';
 import { joinItemNames } from '../../config/instances.js';
 import { findSafeUpgrade, firstSafeReleases } from '../../config/options/versions.js';
@@ -203,7 +202,7 @@ function computeClockLeadSeconds(node: ReachableNode, peer: ReachableNode): numb
 }
 
 function checkNodeVersions(facts: ClusterFacts): readonly CheckVerdict[] {
-  const nodesByVersion = groupBy(listReachableNodes(facts), ({ status }) =>
+  const nodesByVersion = Map.groupBy(listReachableNodes(facts), ({ status }) =>
     removeBuildSuffix(status.version),
   );
   const exposedHost = findExposedNodeHost(facts.cluster);

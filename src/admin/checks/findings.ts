@@ -1,5 +1,4 @@
 /* Runs the checks of the command `check`, and renders their results as text or JSON. */
-import { groupBy } from '../../base/group-by.js';
 import { formatPlainQuantity } from '../../base/quantities.js';
 import { mergeRepeatedWarnings } from '../../base/repeated-warnings.js';
 import { type Paint, alignColumns } from '../../base/terminal.js';
@@ -54,7 +53,7 @@ export function mergeRepeatedFindings(
   findings: readonly CheckFinding[],
   spaces: readonly Space[],
 ): readonly CheckFinding[] {
-  const groups = groupBy(findings, ({ item, shard, level }) => [item, shard, level].join());
+  const groups = Map.groupBy(findings, ({ item, shard, level }) => [item, shard, level].join());
   const mergedByFinding = new Map<CheckFinding, readonly CheckFinding[]>();
   for (const group of groups.values()) {
     const texts = group.map(({ text, fix }) => (fix === null ? text : text + fixSeparator + fix));

@@ -1,6 +1,11 @@
-import type { JsonWebKey } from 'node:crypto';
 import { findRulesWithoutIssuer, issuerRuleAdvice } from '../../auth/issuer-rules.js';
-import { canSignFor, describeUnboundKeys, keyBindingAdvice, needsBoundKeys } from '../../auth/key-issuers.js';
+import {
+  canSignFor,
+  describeUnboundKeys,
+  keyBindingAdvice,
+  needsBoundKeys,
+  type JsonWebKey,
+} from '../../auth/key-issuers.js';
 import type { Configuration } from '../../config/configuration.js';
 import { type CheckVerdict, type DeploymentCheck, error, ok, warning } from './findings.js';
 

@@ -1,4 +1,3 @@
-import { groupBy } from '../../base/group-by.js';
 import { summarizeSpaceNames } from '../../base/repeated-warnings.js';
 import { joinItemNames } from '../../config/instances.js';
 import { NodeError } from '../../tarantool/errors.js';
@@ -93,7 +92,10 @@ function checkConfigReader(facts: ClusterFacts): readonly CheckVerdict[] {
 }
 
 function checkFencing(facts: ClusterFacts): readonly CheckVerdict[] {
-  const nodesByMode = groupBy(listDiagnosedNodes(facts), ({ diagnosis }) => diagnosis.fencing ?? 'unknown');
+  const nodesByMode = Map.groupBy(
+    listDiagnosedNodes(facts),
+    ({ diagnosis }) => diagnosis.fencing ?? 'unknown',
+  );
   return [...nodesByMode].map(([mode, nodes]) => {
     const text = `${mode} on ${joinItemNames(nodes)}`;
     if (mode === 'strict') return ok(text);
@@ -153,7 +155,7 @@ function groupByDefects(
   nodes: readonly DiagnosedNode[],
   listDefects: (diagnosis: NodeDiagnosis) => readonly string[],
 ): readonly { defects: string; nodeNames: string }[] {
-  const groups = groupBy(nodes, ({ diagnosis }) => listDefects(diagnosis).join(', '));
+  const groups = Map.groupBy(nodes, ({ diagnosis }) => listDefects(diagnosis).join(', '));
   return [...groups]
     .filter(([defects]) => defects !== '')
     .map(([defects, group]) => ({ defects, nodeNames: joinItemNames(group) }));
@@ -180,7 +182,7 @@ function checkSchemaVersion(nodes: readonly DiagnosedNode[]): CheckVerdict {
   const storedVersion = Math.max(...nodes.map(({ diagnosis }) => diagnosis.schema.stored ?? 0));
   const storedText = `schema version ${storedVersion || 'none'}`;
 
-  const nodesByCodeVersion = groupBy(nodes, ({ diagnosis }) => String(diagnosis.schema.version));
+  const nodesByCodeVersion = Map.groupBy(nodes, ({ diagnosis }) => String(diagnosis.schema.version));
   if (nodesByCodeVersion.size > 1) {
     const versions = [...nodesByCodeVersion].map(
       ([version, group]) => `${version} on ${joinItemNames(group)}`,

@@ -1,4 +1,3 @@
-import { groupBy } from '../../base/group-by.js';
 import { type DeclarationId, isSameDeclaration } from '../../records/declaration/variant.js';
 import { joinItemNames } from '../../config/instances.js';
 import { listOtherDeclarations } from '../../observability/other-declarations.js';
@@ -37,7 +36,7 @@ const describeGroups = (groups: ReadonlyMap<string, readonly ReachableNode[]>): 
   [...groups].map(([value, nodes]) => `${value} on ${joinItemNames(nodes)}`).join('; ');
 
 function findDifferentPackages(nodes: readonly ReachableNode[]): readonly CheckVerdict[] {
-  const nodesByVersion = groupBy(nodes, ({ status }) => status.packageVersion ?? 'none reported');
+  const nodesByVersion = Map.groupBy(nodes, ({ status }) => status.packageVersion ?? 'none reported');
   if (nodesByVersion.size <= 1) return [];
   return [
     warning(
@@ -55,7 +54,7 @@ function findDifferentDeclarations(nodes: readonly ReachableNode[]): readonly Ch
     mayBeReleasing ? warning(`${text} (a release can be in progress)`, fix) : error(text, fix);
   const findings: CheckVerdict[] = [];
 
-  const nodesByHash = groupBy(nodes, ({ status }) => status.declaration?.hash ?? 'none reported');
+  const nodesByHash = Map.groupBy(nodes, ({ status }) => status.declaration?.hash ?? 'none reported');
   if (nodesByHash.size > 1) {
     findings.push(createFinding(`the declarations differ: ${describeGroups(nodesByHash)}`, releaseAdvice));
   }

@@ -1,4 +1,3 @@
-import { groupBy } from '../../base/group-by.js';
 import { joinItemNames } from '../../config/instances.js';
 import { findKeyConflict, sameConfigAdvice } from '../../records/store/sharded/sharding-conflict.js';
 import { type BucketReport, reportBuckets } from '../../shards/bucket-report.js';
@@ -22,7 +21,7 @@ export const shardingChecks: Readonly<Record<string, DeploymentCheck<ClusterFact
     rule: 'Nodes and gateway have the same `sharding.bucket_count`, or none.',
     run: (facts) => {
       const configuredCount = describeBucketCount(facts.cluster.bucketCount);
-      const nodesByCount = groupBy(listReachableNodes(facts), ({ status }) =>
+      const nodesByCount = Map.groupBy(listReachableNodes(facts), ({ status }) =>
         describeBucketCount(status.buckets?.count ?? null),
       );
       return [...nodesByCount]

@@ -1,5 +1,4 @@
 import { formatMebibytes } from '../../base/quantities.js';
-import { groupBy } from '../../base/group-by.js';
 import { joinItemNames } from '../../config/instances.js';
 import { listOtherDeclarations } from '../../observability/other-declarations.js';
 import type { PendingConstraint } from '../../tarantool/node-diagnosis.js';
@@ -26,7 +25,7 @@ export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
   durability: {
     rule: 'Acknowledged writes survive a power failure of all hosts: `wal.mode: fsync`.',
     run: (facts) => {
-      const nodesByMode = groupBy(
+      const nodesByMode = Map.groupBy(
         listDiagnosedNodes(facts),
         ({ diagnosis }) => diagnosis.walMode ?? 'unknown',
       );

@@ -1,4 +1,3 @@
-import { groupBy } from '../../base/group-by.js';
 import { sortDistinct } from '../../base/sort-distinct.js';
 import { noCodeDigest } from '../../extensions/load.js';
 import type { GatewayCode, NodeStatus } from '../../tarantool/node-status.js';
@@ -14,7 +13,7 @@ export const listHosts = (gateways: readonly GatewayCode[]): readonly string[] =
 
 /** Returns a phrase such as `3f9a on 10.0.0.1, 10.0.0.2` for each digest, sorted. */
 export function describeCodeVersions(gateways: readonly GatewayCode[]): readonly string[] {
-  const groups = [...groupBy(gateways, ({ code }) => code)];
+  const groups = [...Map.groupBy(gateways, ({ code }) => code)];
   return groups.map(([code, members]) => `${code} on ${listHosts(members).join(', ')}`).toSorted();
 }
 

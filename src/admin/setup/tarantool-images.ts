@@ -5,8 +5,14 @@ import { computeChecksum, type GeneratedFile } from './project-files.js';
 
 export const dockerfilePath = 'deploy/Dockerfile';
 
-/** The images that earlier versions of the package have generated. */
-const formerImages = ['tarantool/tarantool:3.3.5'];
+/** The image that earlier versions of the package have generated. */
+const formerImage = 'tarantool/tarantool:3.3.5';
+
+/** The checksums of their Dockerfiles with that image. Nothing else tells the image of a project that has deleted the file. */
+const formerChecksums = new Set([
+  'c34c0d86ca36f8835a2423b53d5634e110f303b06181614072490e12a14f3c24',
+  '13d8d232cb8da620aeeca663bc519083d118927cc165405253189e4e25bd0e28',
+]);
 
 /** Captures the image of the stages `tools` and `node`. */
 const tarantoolImage = /(?<=^FROM )\S+(?= AS (?:tools|node)\s*$)/gim;
@@ -33,12 +39,14 @@ export function keepTarantoolImage(
   if (usedImage !== undefined) assertSafeImage(usedImage);
 
   // If the rest of the file is as in the previous run, the same text is generated again: the user's edits then cause no conflict.
-  const knownTexts = [shipped.text, ...formerImages.map(withImage)];
+  const knownTexts = [shipped.text, withImage(formerImage)];
   const previousText = knownTexts.find((text) => computeChecksum(text) === existing.lastChecksum);
-  const text = previousText ?? (usedImage === undefined ? shipped.text : withImage(usedImage));
+  const knownImage =
+    usedImage ?? (formerChecksums.has(existing.lastChecksum ?? '') ? formerImage : undefined);
+  const text = previousText ?? (knownImage === undefined ? shipped.text : withImage(knownImage));
 
   const keptImage = usedImage ?? findNodeImage(text);
-  const isBehind = keptImage !== undefined && formerImages.includes(keptImage);
+  const isBehind = keptImage === formerImage;
   const note = `${dockerfilePath} keeps ${keptImage}, and a new deployment gets ${shippedImage}: see "Upgrade Tarantool" in docs/upgrading.md`;
   return { file: { path: shipped.path, text }, notes: isBehind ? [note] : [] };
 }

@@ -88,6 +88,7 @@ async function serveExport(request: FileRouteRequest, reply: FastifyReply, optio
 
     // Status 200 is sent already, and the export has written a last line about the failure. Flush that line, then close
     // without the final HTTP chunk, so that HTTP clients report an error too.
+    reply.raw.uncork();
     request.socket.destroySoon();
   } finally {
     gzip?.close();

@@ -121,15 +121,14 @@ function addStaticFiles(app: FastifyInstance, pages: readonly Page[], directory:
     // ETag and Last-Modified depend only on the size and time of a file, which can be equal in two released versions.
     etag: false,
     lastModified: false,
-    setHeaders(response, filePath) {
+    setHeaders(reply, filePath) {
       // The route of a page sets the headers of its HTML.
       if (basename(filePath).startsWith('index.html')) return;
 
       // The name of a page of the manual does not change with its content.
-      if (!htmlFilePattern.test(filePath)) response.setHeader('cache-control', assetCacheControl);
+      if (!htmlFilePattern.test(filePath)) void reply.header('cache-control', assetCacheControl);
       // Assets need a Content-Security-Policy too, because a web worker takes its policy from its own file.
-      const securityHeaders = buildPageSecurityHeaders('strict');
-      for (const [name, value] of Object.entries(securityHeaders)) response.setHeader(name, value);
+      void reply.headers(buildPageSecurityHeaders('strict'));
     },
   });
 }

@@ -16,7 +16,7 @@ import { ActiveOperations } from './active-operations.js';
 import { readCredentials } from '../authentication.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
 import { foreignHostMessage, hasLoopbackHost, type PageOrigins } from '../cross-origin.js';
-import { asksForWebSocket, HttpRequestError, getRoutePath, chooseRequestId } from '../operation-request.js';
+import { HttpRequestError, getRoutePath, chooseRequestId } from '../operation-request.js';
 import { endWithError } from '../raw-response.js';
 import { keepAliveFrame, legacyProtocol, LegacySocketAdapter } from './legacy-protocol.js';
 import { createMessageSocket, type MessageSocket } from './message-socket.js';
@@ -76,10 +76,7 @@ export class SocketServer {
 
   /** Handles the upgrade requests of a server from now on, and starts to ping clients. */
   attach(server: HttpServer): void {
-    server.on('upgrade', (request, socket, head) => {
-      if (asksForWebSocket(request)) this.#upgrade(request, socket, head);
-      else serveWithoutUpgrade(server, request, { socket, head });
-    });
+    server.on('upgrade', (request, socket, head) => this.#upgrade(request, socket, head));
     this.#heartbeat = setInterval(() => void this.#pingClients(), pingIntervalMs);
   }
 
@@ -205,29 +202,6 @@ export class SocketServer {
       if (socket.protocol === legacyProtocol) socket.send(keepAliveFrame);
     }
   }
-}
-
-/**
- * Serves a request that offers another protocol, such as `Upgrade: h2c` of Java's HttpClient, as plain HTTP. Node has
- * already detached the socket from its HTTP parser. So the request is pushed back into the socket without its `Upgrade`
- * header, and the socket is handed to the server as a new connection. Only a Node.js without `shouldUpgradeCallback` needs this.
- */
-function serveWithoutUpgrade(
-  server: HttpServer,
-  { method, url, httpVersion, rawHeaders }: IncomingMessage,
-  { socket, head }: { readonly socket: Duplex; readonly head: Buffer },
-): void {
-  const lines = [`${method} ${url} HTTP/${httpVersion}`];
-  // `rawHeaders` alternates between names and values.
-  for (let index = 0; index < rawHeaders.length; index += 2) {
-    const name = rawHeaders[index] ?? '';
-    if (name.toLowerCase() !== 'upgrade') lines.push(`${name}: ${rawHeaders[index + 1]}`);
-  }
-  const headerBytes = Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1');
-
-  // `head` holds the bytes that Node has read beyond the headers.
-  socket.unshift(Buffer.concat([headerBytes, head]));
-  server.emit('connection', socket);
 }
 
 /** Returns a WebSocket class that names the limit when it closes for an oversized message; `ws` gives no reason. */

@@ -70,7 +70,7 @@ export class EventStream {
 
   #write(text: string): Promise<void> {
     const response = this.#response;
-    if (!response.writable || response.socket === null) return Promise.resolve();
+    if (response.writableEnded || response.destroyed || response.socket === null) return Promise.resolve();
     return this.#batcher.send(response.socket, (onSent) => response.write(text, onSent));
   }
 }

@@ -10,7 +10,6 @@ import {
   type GraphQLNamedType,
   type GraphQLSchema,
 } from 'graphql';
-import { groupBy } from '../../base/group-by.js';
 import type { SlicedWork } from '../../base/slices.js';
 import { NameRegistry } from '../model/names.js';
 import type { Space } from '../model/space.js';
@@ -160,7 +159,7 @@ export class SchemaDraft {
     for (const type of types) this.#addBuiltType(type);
     for (const definition of parseTypeDefs(typeDefs)) this.#addDefinition(definition, typeDefs);
 
-    const entriesByType = groupBy(Object.entries(members), ([coordinate]) => getTypeName(coordinate));
+    const entriesByType = Map.groupBy(Object.entries(members), ([coordinate]) => getTypeName(coordinate));
     for (const [typeName, entries] of entriesByType) {
       const membersByName = buildSchemaMembers(entries, ([coordinate, member]) => [
         coordinate.slice(typeName.length + 1),

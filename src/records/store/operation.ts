@@ -61,13 +61,6 @@ export interface StoreOperation extends ReplicaSetRequestOptions {
   readonly onScan?: () => void;
 }
 
-/**
- * Returns a copy of an operation, with `changes`. Reads add keys to an operation. In Node.js 20, each copy that a spread has made would
- * then get its own hidden class, which slows down all code that reads operations.
- */
-export const copyOperation = (operation: StoreOperation, changes?: Partial<StoreOperation>): StoreOperation =>
-  Object.assign({}, operation, changes);
-
 // 200 rows of 100 kB are 20 MB. An operation holds all of its rows until its response is sent.
 export const maxResponseBytes = 32 * 2 ** 20;
 // Smaller pages are not counted. The cost limit allows an operation only a few hundred pages, so they cannot add up to much.

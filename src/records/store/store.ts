@@ -47,7 +47,7 @@ import {
   type MaskedWritten,
 } from './masks.js';
 import { meterOperation, meterServices } from './metered-reads.js';
-import { copyOperation, type ReadMeter, type RowTotals, type StoreOperation } from './operation.js';
+import { type ReadMeter, type RowTotals, type StoreOperation } from './operation.js';
 import type { StoreCluster } from './reader.js';
 import { testRow, type RowTestScope } from './row-tests.js';
 import { SnapshotReader } from './snapshot-reader.js';
@@ -169,8 +169,7 @@ export class Store {
       access: this.#access,
       permissions: this.#caller.permissions,
       // Each run has the whole limit of bytes, if it can be repeated.
-      operation:
-        options.isSerializable || options.readsOwnWrites ? copyOperation(this.#operation) : this.#operation,
+      operation: options.isSerializable || options.readsOwnWrites ? { ...this.#operation } : this.#operation,
     });
     return { transaction, store: this.during(Object.assign({ transaction }, this.#operation)) };
   }
@@ -181,7 +180,7 @@ export class Store {
     const services = { ...this.#services, reader: snapshot };
     const openStore = (runCount: number) => {
       const rowTotals = { examined: 0, returned: 0 };
-      const operation = runCount === 1 ? this.#operation : copyOperation(this.#operation, { rowTotals });
+      const operation = runCount === 1 ? this.#operation : { ...this.#operation, rowTotals };
       return new Store(services, this.#caller, this.#access, operation);
     };
     return { snapshot, openStore };
@@ -189,14 +188,14 @@ export class Store {
 
   /** Returns a store whose reads cause no conflict in serializable code. */
   withoutIsolation(): Store {
-    return this.during(copyOperation(this.#operation, { isUnchecked: true }));
+    return this.during({ ...this.#operation, isUnchecked: true });
   }
 
   /** Returns a store whose reads do not see the steps that its transaction gets from now on. */
   withoutLaterWrites(): Store {
     const { transaction } = this.#operation;
     if (transaction === undefined) return this;
-    return this.during(copyOperation(this.#operation, { stepCount: transaction.steps.length }));
+    return this.during({ ...this.#operation, stepCount: transaction.steps.length });
   }
 
   /** Returns a store that bypasses the rules of all spaces, or of some. Its errors can reach the caller, so they still name no hidden row. */

@@ -110,8 +110,8 @@ const texts = [
   'a: {b: !!binary w6k=}',
   'a: {b: !!binary /w==}',
   // Enough for LuaJIT to compile the loop.
-  `a: {b: [${sample(bigInt({ min: 2n ** 63n, max: 2n ** 64n }), 1_000).join(', ')}]}`,
-  ...sample(declaration, 300),
+  `a: {b: [${(await sample(bigInt({ min: 2n ** 63n, max: 2n ** 64n }), { numRuns: 1_000 })).join(', ')}]}`,
+  ...(await sample(declaration, { numRuns: 300 })),
 ];
 
 test('Tarantool and the gateway compute the same hash and variant', () => {
@@ -139,7 +139,7 @@ function hashWithAccess(text: string): string {
   return hashDeclaration(spaces, access);
 }
 
-test('Tarantool and the gateway compute the same hash with access', () => {
+test('Tarantool and the gateway compute the same hash with access', async () => {
   const written = [
     '',
     'null',
@@ -149,7 +149,7 @@ test('Tarantool and the gateway compute the same hash with access', () => {
     '{visitors: }',
     "{roles: {'1': ['*:read'], é: }}",
   ];
-  const files = [...written, ...sample(mapOf(value), 50)].map(withAccess);
+  const files = [...written, ...(await sample(mapOf(value), { numRuns: 50 }))].map(withAccess);
   const hashes = execFileSync(tarantool.path, ['-e', accessScript], {
     cwd: `${packageRoot}cluster/instances.enabled/employees`,
     input: JSON.stringify(files),

@@ -74,8 +74,8 @@ const words = constantFrom(
 );
 const scalar = oneof(characters, words);
 
-test('a value has the same meaning for the gateway as for Tarantool', () => {
-  const texts = sample(scalar, { numRuns: 3_000 }).map((spelling) => `key: ${spelling}\n`);
+test('a value has the same meaning for the gateway as for Tarantool', async () => {
+  const texts = (await sample(scalar, { numRuns: 3_000 })).map((spelling) => `key: ${spelling}\n`);
   const wanted = readByTarantool(texts);
   for (const [index, text] of texts.entries()) {
     const { value, problems } = parseTarantoolYaml(text);
@@ -91,8 +91,8 @@ const tokens = constantFrom(
 );
 const structure = array(tokens, { maxLength: 14 }).map((parts) => parts.join(''));
 
-test('a document that both accept has the same meaning for both', () => {
-  const texts = sample(structure, { numRuns: 5_000 });
+test('a document that both accept has the same meaning for both', async () => {
+  const texts = await sample(structure, { numRuns: 5_000 });
   const wanted = readByTarantool(texts);
   for (const [index, text] of texts.entries()) {
     const { value, problems } = parseTarantoolYaml(text);

@@ -12,7 +12,6 @@ import { GatewayProcess } from '../../support/processes/gateway-process.js';
 
 /*
  * The built program reads keys with escapes correctly, as Python and PHP write them: src/base/json-parse-repair.ts.
- * This file needs no real node. It is in this tier because the gate runs this tier with the newest Node.js too, which has the bug.
  */
 
 const operations = `

@@ -21,7 +21,7 @@ const decimalArbitrary = fc
   .filter(({ amount, exponent }) => amount !== 0n || exponent <= 0);
 
 test('a node prints a decimal without an exponent, whatever its version of Tarantool', async () => {
-  const decimals = fc.sample(decimalArbitrary, 500);
+  const decimals = await fc.sample(decimalArbitrary, { numRuns: 500 });
   const texts = decimals.map(({ amount, exponent }) => `${amount}e${exponent}`);
   const printed = await cluster().evaluate(node, printAll, texts);
 

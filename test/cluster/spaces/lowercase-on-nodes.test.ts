@@ -28,9 +28,9 @@ test('a node and the gateway agree on each character that has a case', () => {
   expect(listDifferences(cased)).toEqual([]);
 });
 
-test('they agree on strings with accents, spaces and line breaks', () => {
+test('they agree on strings with accents, spaces and line breaks', async () => {
   const letters = ['a', 'I', 'J', 'İ', 'ı', 'Σ', 'ς', 'Α', 'ẞ', 'É', '\u212a', '\u212b', '한', '𐐀'];
   const others = ['\u0301', '\u0307', '\u030c', '\u0323', '\u0345', ' ', '\r', '\n', '\u2028', '@'];
   const texts = fc.string({ unit: fc.constantFrom(...letters, ...others), maxLength: 6 });
-  expect(listDifferences(fc.sample(texts, { numRuns: 3_000 }))).toEqual([]);
+  expect(listDifferences(await fc.sample(texts, { numRuns: 3_000 }))).toEqual([]);
 });

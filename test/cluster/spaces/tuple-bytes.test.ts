@@ -26,7 +26,7 @@ test('the fields of a tuple are read, and packed, as they were given', async () 
     local values = require('records.values.tuple_fields').read_all(tuple)
     if require('msgpack').object_from_raw == nil then return {values} end
     return {values, require('records.read.packing').pack({kind = 'rows', space = {}, selection = selection}, {tuple}):decode()[1]}`;
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(value, { minLength: 1, maxLength: 20, size: 'max' }),
     async (values) => {
       const [read, packed = read] = Object(await lua(code, values));
@@ -43,7 +43,7 @@ test('an integer key has the shortest form, which is the only one that Tarantool
     return ffi.string(bytes, integer_keys.encode(bytes, value)) == require('msgpack').encode({value})`;
   const integers = fc.oneof(nearSizeLimits, fc.nat()).filter((integer) => integer < 2 ** 31);
   await fc.assert(
-    fc.asyncProperty(integers, async (integer) => {
+    fc.property(integers, async (integer) => {
       expect(await lua(code, integer)).toBe(true);
     }),
   );

@@ -1,3 +1,5 @@
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';
@@ -179,5 +181,7 @@ test.each<readonly [string, TokenIssuer['answer']]>([
 });
 
 async function endless(response: Parameters<TokenIssuer['answer']>[0]): Promise<void> {
-  while (response.writable) await new Promise((resolve) => response.write(' '.repeat(65_536), resolve));
+  const spaces: Readable = new Readable({ read: () => spaces.push(' '.repeat(65_536)) });
+  // Ends when the gateway disconnects.
+  await pipeline(spaces, response).catch(() => {});
 }

@@ -166,9 +166,10 @@ test.each([
 });
 
 test('WWW-Authenticate has the scheme, and the error of an invalid token', async () => {
+  const authorization = await bearer({ claims: { exp: 1 } });
   const [without, wrong] = await Promise.all([
     gateway.post('{ topology { term } }'),
-    gateway.post('{ topology { term } }', {}, { authorization: await bearer({ claims: { exp: 1 } }) }),
+    gateway.post('{ topology { term } }', {}, { authorization }),
   ]);
   expect(without.headers.get('www-authenticate')).toBe('Bearer');
   expect(wrong.headers.get('www-authenticate')).toBe(

@@ -49,7 +49,7 @@ export const variables: VariablesOf<typeof TasksDocument> = {
   filter: { or: [{ status: { ne: 'DONE' } }, { project: { title: { eq: 'Moon' } } }] },
 };`;
 
-/** Runs codegen.yml with the core of graphql-codegen: dependencies of its command declare Node 22. */
+/** Runs codegen.yml with the core of graphql-codegen, which needs far fewer packages than its command. */
 async function generate(gatewayUrl: string): Promise<string> {
   const recipe = parseYaml(await readFile(join(packageRoot, 'examples/react/codegen.yml'), 'utf8'));
   const filename = './src/generated.ts';

@@ -99,7 +99,7 @@ test('the log is followed until the last subscriber leaves, also one that waits'
   expect(replicaSet.calls[0]?.signal?.aborted).toBe(true);
 });
 
-test('a cursor keeps every position, and no other text is a cursor', () => {
+test('a cursor keeps every position, and no other text is a cursor', async () => {
   const positions = fc.record({
     number: fc.maxSafeNat().filter((number) => number > 0),
     at: fc.maxSafeNat(),
@@ -111,7 +111,7 @@ test('a cursor keeps every position, and no other text is a cursor', () => {
       'must be the changesCursor',
     );
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test('new names give way to those of declared spaces and of the cluster', () => {

@@ -1,6 +1,5 @@
 import { gql } from '@apollo/client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { WebSocket } from 'ws';
 import { request } from '../../../examples/clients/fetch.js';
 import { followEmployees } from '../../../examples/clients/live-list.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
@@ -9,8 +8,6 @@ import { createApolloClient, createSocketClient } from '../../support/clients.js
 import { useCluster } from '../../support/cluster.js';
 import { startGateway } from '../../support/gateway.js';
 import { waitForReplication } from '../../support/replication.js';
-
-vi.stubGlobal('WebSocket', WebSocket); // Node 20 has none.
 
 const cluster = useCluster();
 const onLeader = async (chunk: string) => cluster().evaluate(await cluster().waitForLeader(), chunk);

@@ -66,7 +66,7 @@ const cases: Readonly<Record<string, Case>> = {
       { query: `mutation { ${add} }`, extensions: { idempotencyKey: 7 } },
     ],
   },
-  'generated operations, valid and invalid': { operations: [...hostileOperations(100, 20_261_217)] },
+  'generated operations, valid and invalid': { operations: [...(await hostileOperations(100, 20_261_217))] },
   'the rate limit': {
     settings: { settings: { rateLimit: 1 }, clock: new ManualClock() },
     operations: [{ query: known }, { query: known }],

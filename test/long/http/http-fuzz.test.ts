@@ -165,7 +165,7 @@ async function askAllTheWhile(over: AbortSignal): Promise<number> {
 
 describe('hostile operations get valid responses, and other clients are served', () => {
   test.each(Object.entries(ways))('over %s', async (_, join) => {
-    const operations = hostileOperations(count, seed)[Symbol.iterator]();
+    const operations = (await hostileOperations(count, seed)).values();
     const over = new AbortController();
     const ordinary = askAllTheWhile(over.signal);
     const users = Array.from({ length: usersAtOnce }, join);

@@ -62,7 +62,9 @@ beforeAll(() => run(readFileSync(new URL('blocks.lua', import.meta.url), 'utf8')
 const rowCount = 1_500;
 const anyId = fc.integer({ min: 1, max: rowCount });
 /** Rows and operands take their values from these lists, so that they are often equal. */
-const pools = new Map(Object.entries(values).map(([name, value]) => [name, fc.sample<unknown>(value, 80)]));
+const pools = new Map<string, unknown[]>();
+for (const [name, value] of Object.entries(values))
+  pools.set(name, await fc.sample<unknown>(value, { numRuns: 80 }));
 const pooled = (name: Name) => fc.constantFrom(...(pools.get(name) ?? []));
 const numeric = ['natural', 'whole', 'real', 'amount', 'bonus'] as const;
 const foreignNames = [
@@ -138,9 +140,8 @@ describe.each([
   const cell = (name: Name) =>
     fc.option(fc.option(pooled(name), { freq: 30 }), { freq: 30, nil: hasMisfits ? 'misfit' : null });
   beforeAll(async () => {
-    const rows = fc.sample(fc.tuple(fc.option(anyId), ...names.map(cell)), {
+    const rows = await fc.sample(fc.noBias(fc.tuple(fc.option(anyId), ...names.map(cell))), {
       numRuns: rowCount,
-      unbiased: true,
     });
     // Some rows end before their last fields, as if these were added later. Some have a string that is too long to be known.
     const stored = rows.map((row, index) => {
@@ -155,7 +156,7 @@ describe.each([
     ['conditions', condition, 500],
     ['clauses', nest(nest(condition)), 100],
   ])('%s match the same rows', async (_, filters, numRuns) => {
-    const property = fc.asyncProperty(filters, (filter) => expectSameAnswers({ kind: 'count', filter }));
+    const property = fc.property(filters, (filter) => expectSameAnswers({ kind: 'count', filter }));
     await fc.assert(property, { numRuns });
   });
 
@@ -169,7 +170,7 @@ describe.each([
       // No list continues after a value of a wrong type.
       bounds: hasMisfits ? fc.constant({}) : fc.record({ after: anyId, before: anyId }, { requiredKeys: [] }),
     });
-    const property = fc.asyncProperty(page, (request) =>
+    const property = fc.property(page, (request) =>
       expectSameAnswers({ kind: 'page', select: ['id'], ...request }),
     );
     await fc.assert(property, { numRuns: 150 });
@@ -190,7 +191,7 @@ describe.each([
       max: fc.array(anyName, { maxLength: 1 }),
       offsets: fc.constant([3_600, Date.UTC(2026, 2, 29, 1) / 1_000, 7_200]),
     });
-    const property = fc.asyncProperty(groups, async (request) => {
+    const property = fc.property(groups, async (request) => {
       const [inBlocks, plainly] = await answerBothWays({ kind: 'count', groups: request });
       expect(inBlocks.map(formatGroup)).toEqual(plainly.map(formatGroup));
     });

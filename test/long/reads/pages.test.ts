@@ -39,7 +39,7 @@ const text = fc.constantFrom(
 );
 const salary = fc.oneof(fc.integer({ min: 0, max: 5 }), fc.constantFrom(2 ** 31 - 1));
 const id = fc.oneof(fc.integer({ min: 1, max: 400 }), fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }));
-const [rows = []] = fc.sample(
+const [rows = []] = await fc.sample(
   fc.uniqueArray(fc.tuple(id, text, text, salary), {
     selector: ([key]) => key,
     minLength: 250,
@@ -190,7 +190,7 @@ describe('pages, counts and rows by id are the same as in the model, on the lead
       limit: fc.oneof(fc.integer({ min: 5, max: 60 }), fc.constant(1001)),
       filter: filters,
     });
-    const property = fc.asyncProperty(questions, async ({ node, ...request }) => {
+    const property = fc.property(questions, async ({ node, ...request }) => {
       await expectSamePages(node, { ...request, descending: false, after: null });
       await expectSamePages(node, { ...request, descending: true, after: null });
     });
@@ -203,7 +203,7 @@ describe('pages, counts and rows by id are the same as in the model, on the lead
       descending: fc.boolean(),
       row: fc.tuple(id, text, text, salary),
     });
-    const property = fc.asyncProperty(questions, async ({ order, descending, row }) => {
+    const property = fc.property(questions, async ({ order, descending, row }) => {
       const request = { order, descending, after: findSortKey(order, row), limit: 100, filter: {} };
       await expectSamePages(leader, request);
     });
@@ -212,7 +212,7 @@ describe('pages, counts and rows by id are the same as in the model, on the lead
 
   test('counts with any filter', async () => {
     const questions = fc.record({ node: fc.constantFrom(...replicated().names), filter: filters });
-    const property = fc.asyncProperty(questions, async ({ node, filter }) => {
+    const property = fc.property(questions, async ({ node, filter }) => {
       expect(await countAll(queryNode(node), filter)).toBe(await countAll(askModel, filter));
     });
     await fc.assert(property, { numRuns: scaleCases(300, 75) });
@@ -229,7 +229,7 @@ describe('pages, counts and rows by id are the same as in the model, on the lead
       filter: filters,
     });
     const requests = fc.array(request, { minLength: 2, maxLength: 10 });
-    const property = fc.asyncProperty(requests, async (several) => {
+    const property = fc.property(requests, async (several) => {
       const batch = { op: 'read', reads: several, consistency: 'linearizable', timeout: 10 } as const;
       const { answers } = Object(await cluster().call(leader, 'records.pages', batch));
       // A call that runs out of time answers only the first pages.

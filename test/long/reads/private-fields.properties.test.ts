@@ -99,7 +99,10 @@ class World {
 }
 
 // Each schema takes a while to build, and type-graphql keeps its classes.
-const declarations = [shippedSpaces, ...fc.sample(declarationsOfTwo(), { numRuns: scaleCases(7, 2) })];
+const declarations = [
+  shippedSpaces,
+  ...(await fc.sample(declarationsOfTwo(), { numRuns: scaleCases(7, 2) })),
+];
 
 function declarationsOfTwo(): fc.Arbitrary<readonly Space[]> {
   const permission = fc.constantFrom({}, { permission: 'secrets:read' }, { permission: 'plans:read' });
@@ -233,7 +236,7 @@ test.each(declarations.map((spaces) => ({ spaces })))(
     });
     const responses = { rejected: 0, executed: 0 };
     await fc.assert(
-      fc.asyncProperty(stories, async ({ numbers, writes, client, operations, examinedPerCall }) => {
+      fc.property(stories, async ({ numbers, writes, client, operations, examinedPerCall }) => {
         const isHidden = hiddenFrom(client);
         const before = [];
         for (const number of [0, 1] as const) {

@@ -164,7 +164,7 @@ test('after random moves, the events lead to the present values, or the subscrip
     (await query(`{ units(first: ${size}) { nodes { below above apart } } }`)).units.nodes;
 
   await fc.assert(
-    fc.asyncProperty(trees, changeLists, async (tree, changes) => {
+    fc.property(trees, changeLists, async (tree, changes) => {
       await store('units', ...tree.map((row, index) => toTuple(index, row)));
       const known = await readUnits();
       const change = () => store('units', ...changes.map(([index, row]) => toTuple(index, row)));

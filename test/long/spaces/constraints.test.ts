@@ -236,7 +236,7 @@ test('a node evaluates random checks as SQL does', async () => {
     return require('fun').map(function(row) return check.is_violated(row) end, rows):totable()`;
 
   await fc.assert(
-    fc.asyncProperty(checkArbitrary, fc.array(rowArbitrary, { minLength: 10 }), async (check, rows) => {
+    fc.property(checkArbitrary, fc.array(rowArbitrary, { minLength: 10 }), async (check, rows) => {
       const tuples = rows.map((row) => sampleFields.map(({ name }) => row[name] ?? null));
       const expected = rows.map((row) => evaluateCheck(check, row) === false);
       expect(await lua(evaluateOnNode, check, tuples)).toEqual(expected);

@@ -156,7 +156,7 @@ test.each(['items', 'twins', 'pairs'])('no cursor of a page of %s causes an inte
       return fc.tuple(fc.constant(query), mutationsOf(endCursor));
     },
   );
-  const property = fc.asyncProperty(fc.oneof(...(await Promise.all(cases))), ([query, cursor]) =>
+  const property = fc.property(fc.oneof(...(await Promise.all(cases))), ([query, cursor]) =>
     expectNoFault(query, { cursor }),
   );
   await fc.assert(property, { numRuns });
@@ -168,7 +168,7 @@ test('no bookmark causes an internal error', async () => {
   const query = `query ($bookmark: String) {
     items(read: { consistency: REPLICA, bookmark: $bookmark }) { totalCount }
     twin(id: 1, read: { node: "a1", bookmark: $bookmark }) { id } }`;
-  const property = fc.asyncProperty(fc.oneof(...bookmarks.map(mutationsOf)), (bookmark) =>
+  const property = fc.property(fc.oneof(...bookmarks.map(mutationsOf)), (bookmark) =>
     expectNoFault(query, { bookmark }),
   );
   await fc.assert(property, { numRuns });
@@ -198,7 +198,7 @@ test.each(['Item', 'Twin'])('no cursor of changes of an %s causes an internal er
   const huge = encodeList([name, Object(first).with(0, 2 ** 53 - 1), ...others]);
   // A cursor that names another shard, or lacks one, is valid, and waits.
   const cursors = mutationsOf(cursor).filter((each) => shardsOf(each) === shardsOf(cursor));
-  const property = fc.asyncProperty(cursors, async (after) => {
+  const property = fc.property(cursors, async (after) => {
     for (const code of await firstCodes(after)) expect(['BAD_USER_INPUT', 'CURSOR_EXPIRED']).toContain(code);
   });
   await fc.assert(property, { numRuns, examples: [[huge]] });

@@ -125,7 +125,7 @@ async function walk(from: 'first' | 'last', variables: object) {
 test('pages have each matching row once, in the order, from either end', async () => {
   const ends = fc.constantFrom('first', 'last');
   await fc.assert(
-    fc.asyncProperty(filtersUpTo(3), orders, ends, async ([given, matches], steps, from) => {
+    fc.property(filtersUpTo(3), orders, ends, async ([given, matches], steps, from) => {
       const all = [...steps, { ...steps[0], field: 'ID' } as const];
       const compare = (a: Seat, b: Seat): number =>
         all.reduce(

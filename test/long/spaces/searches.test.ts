@@ -140,7 +140,7 @@ test.each(['own_tasks', 'memtx_tasks', 'vinyl_tasks'])(
   'pages and counts of %s equal those of a model',
   async (space) => {
     await fill(space, tasks);
-    const property = fc.asyncProperty(anyCase(space, 3), anyScan, async ({ filter, matches }, scan) => {
+    const property = fc.property(anyCase(space, 3), anyScan, async ({ filter, matches }, scan) => {
       const { first, thenBy, after, before, limit } = scan;
       const key = { field: 'id', descending: first.descending };
       const parts = first.field === 'id' && thenBy.length === 0 ? [key] : [first, ...thenBy, key];

@@ -66,7 +66,7 @@ const anyText = fc.oneof(
 const texts = [
   ...samples,
   ...samples.map((each) => each.normalize('NFD')),
-  ...fc.sample(alike, { numRuns: 60 }),
+  ...(await fc.sample(alike, { numRuns: 60 })),
 ];
 const lastId = texts.length;
 
@@ -168,7 +168,7 @@ const conditions = fc
   .map((each) => Object.fromEntries(each));
 
 test('a list and a subscription have the same rows for any condition, with or without an index', async () => {
-  const property = fc.asyncProperty(conditions, fc.boolean(), async (given, isNegated) => {
+  const property = fc.property(conditions, fc.boolean(), async (given, isNegated) => {
     const ids = await listed('word', { scanned: given });
     expect(await listed('word', { indexed: given }, { order: 'INDEXED' })).toEqual(ids);
     expect(await listed('word', { team: { eq: 1 }, second: given }, { order: 'SECOND' })).toEqual(ids);
@@ -254,7 +254,7 @@ describe.each([
       ['ಕೋಲಾರ'.normalize('NFD'), { startsWith: 'ಕೆ' }],
       ['น้ำเย็น', { startsWith: 'นำเ' }],
     ];
-    const property = fc.asyncProperty(searches, ([text, given]: [string, object]) =>
+    const property = fc.property(searches, ([text, given]: [string, object]) =>
       expectFound(idOf(text), given),
     );
     await fc.assert(property, {

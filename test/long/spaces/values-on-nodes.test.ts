@@ -57,7 +57,7 @@ async function onNode(cases: readonly Case[]): Promise<readonly (readonly unknow
   }
 }
 
-const sample = <T>(arbitrary: fc.Arbitrary<T>, numRuns: number): readonly T[] =>
+const sample = <T>(arbitrary: fc.Arbitrary<T>, numRuns: number): Promise<readonly T[]> =>
   fc.sample(arbitrary, { numRuns });
 
 const digits = (max: number) => fc.stringMatching(new RegExp(`^\\d{1,${max}}$`));
@@ -78,20 +78,20 @@ const times = fc
   )
   .map(([date, rest]) => date.toISOString().replace('Z', `${String(rest).padStart(6, '0')}Z`));
 
-describe('a value is equal after its way to a node and back', () => {
+describe('a value is equal after its way to a node and back', async () => {
   const cases: readonly Case[] = [
-    ...sample(decimals, 500).map((value): Case => ['decimal', value]),
+    ...(await sample(decimals, 500)).map((value): Case => ['decimal', value]),
     // As config.yaml has them.
-    ...sample(fc.double({ noNaN: true, noDefaultInfinity: true }).filter(isExactNumber), 50).map(
+    ...(await sample(fc.double({ noNaN: true, noDefaultInfinity: true }).filter(isExactNumber), 50)).map(
       (value): Case => ['decimal', value],
     ),
-    ...sample(fc.integer(), 50).map((value): Case => ['decimal', value / 100]),
-    ...sample(fc.uuid(), 50).map((value): Case => ['uuid', value.toUpperCase()]),
-    ...sample(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), 50).map((value): Case => [
+    ...(await sample(fc.integer(), 50)).map((value): Case => ['decimal', value / 100]),
+    ...(await sample(fc.uuid(), 50)).map((value): Case => ['uuid', value.toUpperCase()]),
+    ...(await sample(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), 50)).map((value): Case => [
       'integer',
       String(value),
     ]),
-    ...(engine === 'tarantool3' ? sample(times, 300).map((value): Case => ['datetime', value]) : []),
+    ...(engine === 'tarantool3' ? (await sample(times, 300)).map((value): Case => ['datetime', value]) : []),
   ];
   let results: readonly (readonly unknown[])[];
   beforeAll(async () => {
@@ -127,8 +127,8 @@ test('a node that stores times and days as texts has the calendar of the gateway
     );
   const leapDays = ['1900-02-29', '2000-02-29', '2024-02-29', '2100-02-29', '0000-02-29'];
   const cases = [
-    ...[...leapDays, ...sample(days, 300)].map((day) => ['date', day] as const),
-    ...sample(texts, 600).map((text) => ['text_time', text] as const),
+    ...[...leapDays, ...(await sample(days, 300))].map((day) => ['date', day] as const),
+    ...(await sample(texts, 600)).map((text) => ['text_time', text] as const),
   ];
   const expected = cases.map(([name, value]) => {
     if (!hasType(value, name === 'date' ? name : 'datetime')) return [false];
@@ -164,7 +164,7 @@ test('both forms of times take the end of a day, and refuse a malformed time', a
   }
 });
 
-describe('texts have the same stored form on nodes and gateways', () => {
+describe('texts have the same stored form on nodes and gateways', async () => {
   const letters = [
     'a',
     'e',
@@ -228,7 +228,7 @@ describe('texts have the same stored form on nodes and gateways', () => {
   const everyChar = Array.from({ length: 0xfffe }, (_, code) => String.fromCharCode(code))
     // Not those that Unicode 14 did not have yet: Node.js knows more marks.
     .filter((char) => !/\p{Cs}/u.test(char) && !(char >= '\u1acf' && char <= '\u1aff'));
-  const given = [...sample(text, 5000), ...everyChar.flatMap((char) => [char, `x${char}`])];
+  const given = [...(await sample(text, 5000)), ...everyChar.flatMap((char) => [char, `x${char}`])];
   let results: readonly (readonly unknown[])[];
   beforeAll(async () => {
     results = await onNode(given.map((value): Case => ['string', value]));

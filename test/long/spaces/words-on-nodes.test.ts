@@ -52,8 +52,8 @@ const pair = fc
     search: [...more.slice(0, 2), ...whole.slice(start, start + length)].join(''),
   }));
 
-test('a generated search matches on both sides or on none, and the index has each text that it matches', () => {
-  const pairs = fc.sample(pair, 5_000);
+test('a generated search matches on both sides or on none, and the index has each text that it matches', async () => {
+  const pairs = await fc.sample(pair, { numRuns: 5_000 });
   const found = onNode(
     `local terms, keys = words.terms_of(case.search), words.collect_keys(case.text)
     local function is_found(lookup)
@@ -68,8 +68,8 @@ test('a generated search matches on both sides or on none, and the index has eac
   expect(found.filter((matches) => matches === true).length).toBeGreaterThan(500);
 });
 
-test('a text is found by itself in another case and normal form', () => {
-  fc.assert(
+test('a text is found by itself in another case and normal form', async () => {
+  await fc.assert(
     fc.property(text, (parts) => {
       const given = `word ${parts.join('')}`;
       return createWordSearch(given.toUpperCase().normalize('NFD'))(toSearchableText(given));

@@ -158,7 +158,7 @@ test('beside any writers, a row is written only while it matches, and always if 
     items: fc.array(itemWrites, { maxLength: 8 }),
     writesByCall: fc.array(fc.array(shopWrites, { maxLength: 3 }), { minLength: 3, maxLength: 6 }),
   });
-  const property = fc.asyncProperty(story, async ({ filter, effect, items, writesByCall }) => {
+  const property = fc.property(story, async ({ filter, effect, items, writesByCall }) => {
     await reset();
     await write(items);
     const shop = new Shop();

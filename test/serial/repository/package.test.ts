@@ -68,9 +68,9 @@ test.each([
   expect(components).toContainEqual(expect.objectContaining({ purl: expect.stringMatching(library) }));
 });
 
-test('It promises only versions of Node that can require() an ES module', async () => {
+test('It requires Node.js 26', async () => {
   expect(JSON.parse(await packed.read('package.json')).engines).toEqual({
-    node: '^20.19.0 || ^22.12.0 || >=24',
+    node: '>=26',
   });
 });
 

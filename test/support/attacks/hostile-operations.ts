@@ -184,5 +184,5 @@ const operations: fc.Arbitrary<HostileOperation> = fc.record(
 );
 
 /** The same for the same seed. */
-export const hostileOperations = (count: number, seed: number): readonly HostileOperation[] =>
+export const hostileOperations = (count: number, seed: number): Promise<readonly HostileOperation[]> =>
   fc.sample(operations, { numRuns: count, seed });

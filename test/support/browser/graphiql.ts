@@ -17,8 +17,9 @@ export async function asGraphiql(opened: Visit): Promise<Editor & Visit> {
   return {
     ...opened,
     // GraphiQL names its tabs after their operations.
-    choose: (example) => page.getByRole('tab', { name: operationNames[example] ?? example }).click(),
-    run: () => page.locator('.graphiql-execute-button').click(),
+    choose: (example) =>
+      page.locator('.graphiql-tab-button', { hasText: operationNames[example] ?? example }).click(),
+    run: () => page.locator('.graphiql-execute-button-primary').click(),
     seesResult: (text) => seeText(page, '.graphiql-response', text),
   };
 }

@@ -52,7 +52,7 @@ describe('parsing', () => {
     expect(parsed).toEqual([[], null, null]);
   });
 
-  test('any value gives only well-formed permissions, and problems with paths', () => {
+  test('any value gives only well-formed permissions, and problems with paths', async () => {
     const shaped = dictionary(constantFrom('visitors', 'users', 'roles'), anything());
     const isValid = property(oneof(anything(), shaped), (given) => {
       const { access, problems } = parseAccess(given);
@@ -60,7 +60,7 @@ describe('parsing', () => {
       expect(permissions.filter((name) => !isPermission(name) && !isWildcard(name))).toEqual([]);
       expect(problems.filter((problem) => !problem.startsWith('access'))).toEqual([]);
     });
-    assert(isValid, { seed });
+    await assert(isValid, { seed });
   });
 });
 

@@ -52,8 +52,8 @@ describe.each([[[]], [['admin']], [['billing admin']], [allRoles]])(
   },
 );
 
-test('declared roles that are joined by spaces never give a further role', () => {
+test('declared roles that are joined by spaces never give a further role', async () => {
   const grantsNoOtherRole = (roles: string[]) =>
     readRolesClaim({ roles: roles.join(' ') }, 'roles', allRoles).every((role) => roles.includes(role));
-  assert(property(array(constantFrom(...allRoles), { maxLength: 4 }), grantsNoOtherRole), { seed });
+  await assert(property(array(constantFrom(...allRoles), { maxLength: 4 }), grantsNoOtherRole), { seed });
 });

@@ -31,7 +31,7 @@ describe('a key file', () => {
 
   test('can have several keys in PEM: a token of each is valid, with or without a key id', async () => {
     const other = generateKeyPairSync('ed25519');
-    const text = `Subject: one\n${String(pem(ed))}\n${String(pem(ec))}${String(pem(other))}`;
+    const text = `Subject: one\n${pem(ed)}\n${pem(ec)}${pem(other)}`;
     const { keys, algorithms } = parseStaticKeys(text);
     expect([...algorithms]).toEqual(['EdDSA', 'ES384']);
     const rules = { issuers: ['i'], audiences: ['a'], algorithms: [...algorithms], clockToleranceMs: 0 };
@@ -47,9 +47,7 @@ describe('a key file', () => {
 
   test('can have keys in PEM that are not supported beside others', () => {
     const others = [generateKeyPairSync('x25519'), rsaPss];
-    const { algorithms, skipped } = parseStaticKeys(
-      [ec, ...others].map((pair) => String(pem(pair))).join(''),
-    );
+    const { algorithms, skipped } = parseStaticKeys([ec, ...others].map((pair) => pem(pair)).join(''));
     expect([...algorithms]).toEqual(['ES384']);
     expect(skipped).toEqual([
       'key 2: its curve is not supported',
@@ -58,8 +56,8 @@ describe('a key file', () => {
   });
 
   test('with a key that was cut off has a warning, and the others are used', () => {
-    const cut = String(pem(ed)).slice(0, 60);
-    for (const text of [String(pem(ec)) + cut, String(pem(ec)) + String(pem(rsa)) + cut]) {
+    const cut = pem(ed).slice(0, 60);
+    for (const text of [pem(ec) + cut, pem(ec) + pem(rsa) + cut]) {
       const { algorithms, skipped } = parseStaticKeys(text);
       expect(algorithms).toContain('ES384');
       expect(skipped).toEqual([
@@ -69,7 +67,7 @@ describe('a key file', () => {
   });
 
   test('can have PEM with other line ends, indented, or in one line', () => {
-    const text = String(pem(ec));
+    const text = pem(ec);
     for (const end of ['\r\n', '\n    ', '\\n', ' '])
       expect(algorithmsIn(text.replaceAll('\n', end))).toEqual(['ES384']);
   });
@@ -113,11 +111,7 @@ describe('a key file', () => {
       { keys: [jwk(rsa), ec.privateKey.export({ format: 'jwk' })] },
       'it contains a private key',
     ],
-    [
-      'a damaged key',
-      String(pem(rsa)).replaceAll('A', 'B'),
-      'it is not a public key, certificate, JWK or JWKS',
-    ],
+    ['a damaged key', pem(rsa).replaceAll('A', 'B'), 'it is not a public key, certificate, JWK or JWKS'],
     ['a damaged JWK', { kty: 'EC', crv: 'P-256' }, 'it is not a public key, certificate, JWK or JWKS'],
     [
       'a short RSA key',

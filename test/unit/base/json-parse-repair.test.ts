@@ -4,7 +4,7 @@ import { createRepairedParse, repairJsonParse } from '../../../src/base/json-par
 import { buildJsonRoot } from '../../../src/client/escaped-keys.js';
 import { parseStoredJson } from '../../../src/records/values/json.js';
 
-/* Only Node.js 24 and later have the bug. With an earlier version, these tests show that the repair changes no result. */
+/* Not every Node.js has the bug. Without it, these tests show that the repair changes no result. */
 
 const parse = createRepairedParse(JSON.parse);
 
@@ -56,12 +56,12 @@ function toEntries(value: unknown): unknown {
   return [Array.isArray(value), Object.entries(value).map(([key, part]) => [key, toEntries(part)])];
 }
 
-test('each text gives its value, whichever keys were read before', () => {
+test('each text gives its value, whichever keys were read before', async () => {
   const property = fc.property(samples, ({ text, value }) => {
     const results = [parse(text), parse(text, (_key, part) => part), Reflect.get(buildJsonRoot(text), '')];
     expect(results.map(toEntries)).toEqual([value, value, value].map(toEntries));
   });
-  fc.assert(property, { numRuns: 1_000 });
+  await fc.assert(property, { numRuns: 1_000 });
 });
 
 test.each<[string, (text: string) => unknown]>([

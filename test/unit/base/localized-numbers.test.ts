@@ -21,9 +21,9 @@ test.each([
   ['de-DE', 'comma'],
   ['fr-FR', 'comma'],
   ['sv-SE', 'comma'],
-] as const)('reads every amount in the format of %s', (locale, decimalSign) => {
+] as const)('reads every amount in the format of %s', async (locale, decimalSign) => {
   const format = new Intl.NumberFormat(locale, { minimumFractionDigits: 2 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer(), (cents) => {
       const amount = cents / 100;
       expect(parseLocalizedNumber(format.format(amount), decimalSign)).toBe(amount.toFixed(2));

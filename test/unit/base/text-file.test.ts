@@ -8,11 +8,11 @@ import { decodeText, explainSystemError, readTextFile } from '../../../src/base/
 const bigEndian = (text: string): Buffer => Buffer.from(text, 'utf16le').swap16();
 
 describe('a text', () => {
-  test('is the same in UTF-8, and in every encoding that a mark names', () => {
+  test('is the same in UTF-8, and in every encoding that a mark names', async () => {
     const text = string({ unit: 'grapheme', maxLength: 20 })
       .map((rest) => `a${rest}`)
       .filter((given) => !given.includes('\0'));
-    assert(
+    await assert(
       property(text, (given) => {
         const marked = [
           Buffer.from(`\uFEFF${given}`),

@@ -92,7 +92,7 @@ const histories = (keys: readonly string[]) =>
     return values.map(toResult);
   });
 
-test('an independent implementation of RFC 6902 gets each result from its patch', () => {
+test('an independent implementation of RFC 6902 gets each result from its patch', async () => {
   const usedOperations = new Set<string>();
   const property = fc.property(histories(awkwardKeys), ([before = '', after = '']) => {
     const patch: jsonPatch.Operation[] = JSON.parse(createJsonPatch(before, after) ?? '[]');
@@ -100,18 +100,18 @@ test('an independent implementation of RFC 6902 gets each result from its patch'
     const { newDocument } = jsonPatch.applyPatch(JSON.parse(before), patch, true);
     expect(JSON.stringify(newDocument)).toBe(after);
   });
-  fc.assert(property, { numRuns: 80 });
+  await fc.assert(property, { numRuns: 80 });
   expect(usedOperations).toEqual(new Set(['add', 'remove', 'replace', 'move']));
 });
 
-test('the client gets each result exactly, and changes no earlier result', () => {
+test('the client gets each result exactly, and changes no earlier result', async () => {
   const property = fc.property(histories([...awkwardKeys, '__proto__', 'constructor']), (results) => {
     const encode = new PatchEncoder().openStream();
     const client = new PatchedResults();
     const received = results.map((result) => client.read(JSON.parse(encode(result))));
     expect(received.map((result) => JSON.stringify(result))).toEqual(results);
   });
-  fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: 40 });
 });
 
 const toMessage = (id: number) => ({

@@ -35,9 +35,9 @@ test.each([
   expect(parseEnvironmentFile(text)).toEqual({ variables: { A: value }, warnings: [] });
 });
 
-test('any line with export has the variables that it has in .env', () => {
+test('any line with export has the variables that it has in .env', async () => {
   const value = fc.string({ unit: fc.constantFrom('a', ' ', '#', ';', '"', "'", '`', '\\', '$', '=') });
-  fc.assert(
+  await fc.assert(
     fc.property(value, (written) => {
       const line = `export A=${written}`;
       expect(parseEnvironmentFile(line)).toEqual(parseDotEnv(line));

@@ -9,8 +9,8 @@ test('the backoff doubles up to its limit, after any number of retries', () => {
   expect(backoffs).toEqual([100, 200, 400, 500, 500]);
 });
 
-test('a chosen pause is between half of the backoff and all of it', () => {
-  assert(
+test('a chosen pause is between half of the backoff and all of it', async () => {
+  await assert(
     property(nat(20), (retries) => {
       const share = chooseBackoffMs(retries, limits) / computeBackoffMs(retries, limits);
       expect(share).toBeGreaterThanOrEqual(0.5);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { createFetch } from '../../../src/client/client.js';
 import { identifyUser } from '../../../src/client/users.js';
 
-/* The client module leaves the global `JSON.parse` of an application alone, which misreads these keys on Node.js 24 and later. */
+/* The client module leaves the global `JSON.parse` of an application alone, which misreads these keys in some versions of V8. */
 
 test('a mutation is sent with its own escaped keys, and not with similar keys of an earlier mutation', async () => {
   const bodies: string[] = [];

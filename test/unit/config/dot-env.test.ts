@@ -30,9 +30,9 @@ test('a line that is no assignment has a warning without its text, and hides no 
   });
 });
 
-test('any texts are read back from double quotes', () => {
+test('any texts are read back from double quotes', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'an =#\'"`\\\n\tü'.split('')) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(fc.stringMatching(/^[A-Z]\w*$/), text), (variables) => {
       const lines = Object.entries(variables).map(
         ([name, value]) => `${name}="${value.replaceAll(/["\\]/g, '\\$&')}"`,

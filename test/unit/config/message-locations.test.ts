@@ -77,8 +77,8 @@ test('a warning that has moved to another line is the same warning', () => {
   expect(omitLine(getMessages(`\n${text}`))).toBe(omitLine(getMessages(text)));
 });
 
-test('any unknown key is found on its line', () => {
-  fc.assert(
+test('any unknown key is found on its line', async () => {
+  await fc.assert(
     fc.property(fc.string(), fc.nat(5), (suffix, blankLines) => {
       const spaceKey = `${JSON.stringify(`fields-${suffix}`)}: 1`;
       const text = '\n'.repeat(blankLines) + buildConfig('type: integer', spaceKey);

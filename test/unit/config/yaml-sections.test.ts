@@ -21,14 +21,14 @@ const line = fc
   .map((parts) => parts.join(''));
 const ending = fc.constantFrom('', '\n', '\r\n');
 
-test('any lines have the same value and problems in sections as in one piece', () => {
+test('any lines have the same value and problems in sections as in one piece', async () => {
   const property = fc.property(fc.array(line, { maxLength: 5 }), ending, (lines, end) => {
     for (const opening of ['', 'top:\n', 'top:\n  a: 1\n']) {
       const text = opening + lines.join('\n') + end;
       expect(parseInTinySections(text)).toEqual(parseTarantoolYaml(text));
     }
   });
-  fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
 });
 
 function writeLargeConfig(lastType: string): string {

@@ -70,7 +70,7 @@ test('a route has the default permissions and the default isolation of a mutatio
   expect(routes).toMatchObject([{ permissions, isolation: 'serializable' }]);
 });
 
-test('two paths have the same shape if and only if they match the same requests', () => {
+test('two paths have the same shape if and only if they match the same requests', async () => {
   const paths = fc
     .array(fc.constantFrom('a', 'b', ':'), { maxLength: 2 })
     .map((segments) => `/${segments.map((text, index) => (text === ':' ? `:p${index}` : text)).join('/')}`);
@@ -82,7 +82,7 @@ test('two paths have the same shape if and only if they match the same requests'
     const matchSameRequests = JSON.stringify(listMatched(one)) === JSON.stringify(listMatched(other));
     expect(toPathShape(one) === toPathShape(other)).toBe(matchSameRequests);
   });
-  fc.assert(property, { seed: Number(process.env['SEED'] ?? 1) });
+  await fc.assert(property, { seed: Number(process.env['SEED'] ?? 1) });
 });
 
 const maxStoredBytes = 16 * 1024;

@@ -7,8 +7,8 @@ const decodeRequestBody = (bytes: Buffer, contentType: string) =>
 
 const charsets = ['', 'utf-8', 'us-ascii', 'iso-8859-1', 'utf-16', 'utf-16le', 'shift_jis', 'klingon'];
 
-test('bytes that are not of the character set are refused, never replaced', () => {
-  fc.assert(
+test('bytes that are not of the character set are refused, never replaced', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), fc.constantFrom(...charsets), (bytes, charset) => {
       const text = decodeRequestBody(Buffer.from(bytes), `application/json; charset=${charset}`);
       const isReplaced = typeof text === 'string' && text.includes('\uFFFD');
@@ -25,8 +25,8 @@ const characters = fc
   .filter((code) => code < 0xd800 || code > 0xdfff)
   .map((code) => String.fromCodePoint(code));
 
-test('any text in UTF-8 or UTF-16 is decoded', () => {
-  fc.assert(
+test('any text in UTF-8 or UTF-16 is decoded', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: characters }), (value) => {
       const text = JSON.stringify(value);
       expect(decodeRequestBody(Buffer.from(text), 'application/json')).toBe(text);

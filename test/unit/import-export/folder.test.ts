@@ -36,7 +36,7 @@ describe('derived names', () => {
     expect(deriveFieldNames(['名前', 'ID заказа', 'ID клиента'])).toEqual(names.toReversed());
   });
 
-  test('any title and any headers can be declared', () => {
+  test('any title and any headers can be declared', async () => {
     const text = fc.oneof(
       fc.string({ unit: 'grapheme', maxLength: 80 }),
       fc.stringMatching(/^[aA1_ ]{0,4}$/),
@@ -46,7 +46,7 @@ describe('derived names', () => {
       const space = { singular: 'row', plural: 'rows', fields };
       expect(parseDeclaration({ [deriveSpaceName(title)]: space }).problems).toEqual([]);
     });
-    fc.assert(property, { numRuns: 40 });
+    await fc.assert(property, { numRuns: 40 });
   });
 });
 
@@ -86,7 +86,7 @@ describe('the order of files', () => {
     expect(order).toEqual(['store', 'customer', 'staff']);
   });
 
-  test('no required reference points to a later file if some order allows that', () => {
+  test('no required reference points to a later file if some order allows that', async () => {
     const item = fc.nat({ max: 7 });
     const edges = fc.array(fc.record({ from: item, target: item, isRequired: fc.boolean() }), {
       maxLength: 25,
@@ -106,6 +106,6 @@ describe('the order of files', () => {
       const broken = possible.filter(({ from, target }) => order.indexOf(target) > order.indexOf(from));
       expect(broken.filter(({ isRequired }) => isRequired)).toEqual([]);
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 });

@@ -16,9 +16,9 @@ test.each(['', "'t Hooft", 'a=b', '#1', '#HIDDEN gem'])('%j stays as it is, in b
   expect([escapeText(text), unescapeText(text)]).toEqual([text, text]);
 });
 
-test('every text comes back equal, and no cell is a marker', () => {
+test('every text comes back equal, and no cell is a marker', async () => {
   const unit = constantFrom("'", '=', '-', ' ', '\t', '\n', 'a', hiddenMarker, incompleteMarker);
-  assert(
+  await assert(
     property(string({ unit, maxLength: 4 }), (text) => {
       const cell = escapeText(text);
       expect(unescapeText(cell)).toBe(text);

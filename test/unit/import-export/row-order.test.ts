@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RowOrder } from '../../../src/import-export/import/row-order.js';
 
-test('a row precedes its parent only in a cycle, whose rows keep the order of the file', () => {
+test('a row precedes its parent only in a cycle, whose rows keep the order of the file', async () => {
   const lines = [0, 1, 2, 3, 4, 5, 6, 7];
   const reference = fc.array(fc.option(fc.nat(7), { nil: undefined, freq: 2 }), {
     minLength: 8,
@@ -29,7 +29,7 @@ test('a row precedes its parent only in a cycle, whose rows keep the order of th
       }
     },
   );
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });
 
 test('a chain that is longer than the rows in memory is read from its end', async () => {

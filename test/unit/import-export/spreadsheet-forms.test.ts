@@ -37,8 +37,8 @@ test.each([
   expect(isReformatted(stored, given)).toBe(false);
 });
 
-test('every long number is recognized in scientific notation', () => {
-  fc.assert(
+test('every long number is recognized in scientific notation', async () => {
+  await fc.assert(
     fc.property(
       fc.bigInt({ min: 10n ** 11n, max: 10n ** 22n }),
       fc.integer({ min: 0, max: 9 }),

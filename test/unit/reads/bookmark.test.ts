@@ -5,14 +5,14 @@ import { decodeBookmark, encodeBookmark } from '../../../src/records/query/bookm
 
 const encode = (value: unknown) => Buffer.from(JSON.stringify(value)).toString('base64url');
 
-test('a bookmark is what it was made from, and nothing but letters that every URL may hold', () => {
+test('a bookmark is what it was made from, and nothing but letters that every URL may hold', async () => {
   const requestIds = fc.string({
     unit: fc.integer({ min: 0x21, max: 0x7e }).map((code) => String.fromCharCode(code)),
     minLength: 1,
     maxLength: 128,
   });
   const bookmarks = fc.record({ requestId: requestIds, appliedAt: fc.maxSafeNat() });
-  fc.assert(
+  await fc.assert(
     fc.property(bookmarks, (bookmark) => {
       const text = encodeBookmark(bookmark);
       expect(text).toMatch(/^[\w-]+$/);

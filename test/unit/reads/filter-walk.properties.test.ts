@@ -62,8 +62,8 @@ function listReachable(value: object, keys: readonly string[]): readonly object[
 
 const keepRelation = (related: RelationFilter) => createCompoundFilter({ $related: [related] });
 
-test('a walk lists each subfilter after its parent, and enters no relation', () => {
-  fc.assert(
+test('a walk lists each subfilter after its parent, and enters no relation', async () => {
+  await fc.assert(
     fc.property(filters, (filter) => {
       const reachable = listReachable(filter, ['$and', '$or', '$not']);
       expect(flattenFilter(filter)).toEqual(reachable);
@@ -76,8 +76,8 @@ test('a walk lists each subfilter after its parent, and enters no relation', () 
   );
 });
 
-test('a filter whose parts are replaced by equivalent ones matches the same rows', () => {
-  fc.assert(
+test('a filter whose parts are replaced by equivalent ones matches the same rows', async () => {
+  await fc.assert(
     fc.property(filters, trueVariables, fc.boolean(), (filter, truths, simplifies) => {
       const mapped = mapFilter(filter, {
         field: (name, { eq }) => (eq === truths.has(name) ? everyRow : noRow),
@@ -90,8 +90,8 @@ test('a filter whose parts are replaced by equivalent ones matches the same rows
   );
 });
 
-test('constants that follow the negations give an upper and a lower bound of a filter', () => {
-  fc.assert(
+test('constants that follow the negations give an upper and a lower bound of a filter', async () => {
+  await fc.assert(
     fc.property(filters, trueVariables, fc.boolean(), (filter, truths, simplifies) => {
       const assume = (plain: RowFilter, negated: RowFilter) =>
         mapFilter(filter, {
@@ -107,9 +107,9 @@ test('constants that follow the negations give an upper and a lower bound of a f
   );
 });
 
-test('a part is negated inside an odd number of `$not`', () => {
+test('a part is negated inside an odd number of `$not`', async () => {
   const relation = toRelationFilter({ space: 'related_a', by: 'parent_id', isList: false }, everyRow);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom('$and', '$or', '$not'), { maxLength: 6 }), (keys) => {
       let filter = createCompoundFilter({ $related: [relation] }, { a: { eq: true } });
       for (const key of keys)
@@ -131,8 +131,8 @@ test('a part is negated inside an odd number of `$not`', () => {
   );
 });
 
-test('a filter of constants is simplified to a constant', () => {
-  fc.assert(
+test('a filter of constants is simplified to a constant', async () => {
+  await fc.assert(
     fc.property(filters, (filter) => {
       const mapped = mapFilter(filter, { field: () => everyRow, relation: () => noRow, simplifies: true });
       expect([everyRow, noRow]).toContain(mapped);
@@ -140,8 +140,8 @@ test('a filter of constants is simplified to a constant', () => {
   );
 });
 
-test('a filter that is not simplified keeps all its relations, and stays the same object if it has none', () => {
-  fc.assert(
+test('a filter that is not simplified keeps all its relations, and stays the same object if it has none', async () => {
+  await fc.assert(
     fc.property(filters, (filter) => {
       const relations = listRelationFilters(filter);
       const mapped = mapFilter(filter, { relation: keepRelation, simplifies: false });

@@ -44,7 +44,7 @@ const sequences = fc.constantFrom(1, 3, 5).chain((nodes) => {
 type Check = (play: Play, events: readonly LeadershipEvent[]) => void;
 
 /** Runs sequences with a check after each observation; `begin` creates a check for each sequence. */
-function holdsAlways(begin: () => Check): void {
+async function holdsAlways(begin: () => Check): Promise<void> {
   const property = fc.property(sequences, ({ nodes, words }) => {
     const play = new Play(nodes);
     const check = begin();
@@ -54,12 +54,12 @@ function holdsAlways(begin: () => Check): void {
       check(play, play.events.slice(before));
     }
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 }
 
 describe('the reducer, with any observations', () => {
-  it('has at most one leader per term', () => {
-    holdsAlways(() => {
+  it('has at most one leader per term', async () => {
+    await holdsAlways(() => {
       const leaders = new Map<number, string>();
       return ({ state }) => {
         const { leader, term } = state.view;
@@ -70,8 +70,8 @@ describe('the reducer, with any observations', () => {
     });
   });
 
-  it('never lowers the term, in the view or in events', () => {
-    holdsAlways(() => {
+  it('never lowers the term, in the view or in events', async () => {
+    await holdsAlways(() => {
       let term = 0;
       return ({ state }, events) => {
         for (const event of events) expect(event.term).toBe(event.kind === 'LOST' ? term : state.view.term);
@@ -81,8 +81,8 @@ describe('the reducer, with any observations', () => {
     });
   });
 
-  it('has only a reachable, writable leader, and no leader or majority in a higher term', () => {
-    holdsAlways(() => ({ state: { view } }) => {
+  it('has only a reachable, writable leader, and no leader or majority in a higher term', async () => {
+    await holdsAlways(() => ({ state: { view } }) => {
       expect(view.state === 'led').toBe(view.leader !== null);
       if (view.leader === null) return;
       const words = view.nodes.flatMap(({ reach, status }) =>
@@ -97,8 +97,8 @@ describe('the reducer, with any observations', () => {
     });
   });
 
-  it('numbers events without a gap, consistent with the view', () => {
-    holdsAlways(() => {
+  it('numbers events without a gap, consistent with the view', async () => {
+    await holdsAlways(() => {
       let last: LeadershipEvent | null = null;
       return ({ state }, events) => {
         for (const event of events) {
@@ -117,7 +117,7 @@ describe('the reducer, with any observations', () => {
     });
   });
 
-  it('ignores stale observations', () => {
+  it('ignores stale observations', async () => {
     const property = fc.property(sequences, fc.integer({ min: 1, max: 9 }), ({ nodes, words }, term) => {
       const play = new Play(nodes);
       for (const word of words) play.step(word);
@@ -126,10 +126,10 @@ describe('the reducer, with any observations', () => {
       for (const node of heard) play.step(`~${node}:L${term} ~${node}:D ~${node}:R`);
       expect(play.state).toBe(before);
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 
-  it('finds the leader of a healthy replica set with its first status, whatever happened before', () => {
+  it('finds the leader of a healthy replica set with its first status, whatever happened before', async () => {
     const property = fc.property(sequences, ({ nodes, words }) => {
       const play = new Play(nodes);
       for (const word of words) play.step(word);
@@ -138,6 +138,6 @@ describe('the reducer, with any observations', () => {
       play.step(['1:L7', ...healthy].join(' '));
       expect(describeView(play.state.view)).toBe('led 1 t7');
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 });

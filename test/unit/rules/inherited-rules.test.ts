@@ -205,7 +205,7 @@ const generateRule = (leaves: readonly object[]) =>
     ),
   })).rule;
 
-test('writable holds exactly if both rules of the related space do', () => {
+test('writable holds exactly if both rules of the related space do', async () => {
   const permissions = ['a:x', 'b:x', 'c:x'];
   const leaves = permissions.map((permission) => ({ permission }));
   const ownRule = generateRule(leaves);
@@ -215,7 +215,7 @@ test('writable holds exactly if both rules of the related space do', () => {
     { organization: 'writable' },
   ]);
 
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.record({ read: ownRule, write: ownRule }),
       fc.record({ read: inheritingRule, write: inheritingRule }),

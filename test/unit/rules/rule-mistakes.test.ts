@@ -48,7 +48,7 @@ test('mistakes in the rules and the preset of a field have its path', () => {
   ]);
 });
 
-test('whatever is written as a rule has a mistake, or opens no row by being empty', () => {
+test('whatever is written as a rule has a mistake, or opens no row by being empty', async () => {
   const words = [
     'and',
     'or',
@@ -65,7 +65,7 @@ test('whatever is written as a rule has a mistake, or opens no row by being empt
   const values = [fc.constantFrom(null, '', 'sub', 'a:b', 1, false)];
   const anything = fc.anything({ key: fc.constantFrom(...words), values, maxKeys: 2, maxDepth: 4 });
   let valid = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(anything, (read) => {
       const notes = declareWith({ read }).find(({ name }) => name === 'notes');
       const rule = notes?.rules.get('spaces.notes.read');

@@ -79,7 +79,7 @@ test.for<[string, Version, Version]>([
   expect(haveRulesChanged(createStamp(before), createStamp(after), [])).toBe(false);
 });
 
-test('a cursor keeps its positions, its stamp and its signature, and is base64url', () => {
+test('a cursor keeps its positions, its stamp and its signature, and is base64url', async () => {
   const space = findSpace('notes', declare({ notes: { fields: [id] } }));
   const position = fc.record(
     { number: fc.integer({ min: 1 }), at: fc.maxSafeNat() },
@@ -101,5 +101,5 @@ test('a cursor keeps its positions, its stamp and its signature, and is base64ur
       'invalid',
     ]);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -44,16 +44,16 @@ function listInJson(
   return parts;
 }
 
-test('the parts of a rule are listed in their declared order, also inside relations', () => {
-  fc.assert(
+test('the parts of a rule are listed in their declared order, also inside relations', async () => {
+  await fc.assert(
     fc.property(createRules(4), (rule) => {
       expect(flattenRule(rule)).toEqual(listInJson(rule));
     }),
   );
 });
 
-test('the terms of a rule include those under `not`, but none inside a relation', () => {
-  fc.assert(
+test('the terms of a rule include those under `not`, but none inside a relation', async () => {
+  await fc.assert(
     fc.property(createRules(4), (rule) => {
       const parts = listInJson(rule, { skippedKind: 'relation' });
       expect(listRuleTerms(rule)).toEqual(

@@ -136,8 +136,8 @@ test('the description of a field has its constraints, with the names of GraphQL'
   ]);
 });
 
-test('every well-formed check is accepted', () => {
-  fc.assert(
+test('every well-formed check is accepted', async () => {
+  await fc.assert(
     fc.property(checkArbitrary, (check) => {
       const { spaces, problems } = parseDeclaration({
         samples: { checks: { valid: check }, fields: sampleFields },
@@ -148,10 +148,10 @@ test('every well-formed check is accepted', () => {
   );
 });
 
-test('any value is a constraint or a problem, and is never dropped', () => {
+test('any value is a constraint or a problem, and is never dropped', async () => {
   const keys = fc.constantFrom('a', 'b', 'and', 'or', 'not', 'eq', 'gt', 'in', 'is_null', 'field');
   const anything = fc.anything({ key: keys, values: [keys, fc.nat(3), fc.boolean(), fc.constant(null)] });
-  fc.assert(
+  await fc.assert(
     fc.property(anything, (check) => {
       const { spaces, problems } = parseDeclaration({
         samples: { checks: { valid: check }, fields: sampleFields },

@@ -85,7 +85,7 @@ describe('a derived field', () => {
     expect(problems).toEqual([expect.stringContaining('level is a derived field, which is computed')]);
   });
 
-  test('is either parsed or reported, whatever its keys are', () => {
+  test('is either parsed or reported, whatever its keys are', async () => {
     const name = fc.constantFrom(
       'boss',
       'office',
@@ -109,7 +109,7 @@ describe('a derived field', () => {
       minKeys: 1,
       maxKeys: 2,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(entry, (a) => {
         const { spaces, problems } = parseFirm({ derived: { a, b: { count: 'reports' } } });
         expect(findSpace('workers', spaces).derived).toHaveLength(problems.length === 0 ? 2 : 1);
@@ -152,8 +152,8 @@ describe('a tree', () => {
     expect(listConstraintPermissions(space, findField('boss_id', space), 'stored')).toEqual(['bosses:read']);
   });
 
-  test('is violated by exactly the rows that are their own ancestors', () => {
-    fc.assert(
+  test('is violated by exactly the rows that are their own ancestors', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.option(fc.nat(10), { nil: undefined }), { maxLength: 10 }), (parents) => {
         const isOwnAncestor = (row: number) => {
           let ancestor = parents[row];

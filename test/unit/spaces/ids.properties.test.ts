@@ -42,10 +42,10 @@ const types = Object.keys(values);
 
 test.each([...types, 'string+string', types.join('+')])(
   'a key of %s survives its id and its cursor',
-  (kind) => {
+  async (kind) => {
     const space = keyedBy(kind);
     const scope = { order: getPrimaryKeyOrder(space), filterFingerprint: '' };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.tuple(...space.key.flatMap(({ type }) => values[type] ?? [])), (parts) => {
         const row = new (getRowClass(space))(parts);
         const id = parseId(space, String(row.id), 'id');

@@ -21,10 +21,10 @@ function frame(packet: string): Buffer {
 const withHeader = (...bytes: number[]): Buffer => Buffer.from([0xce, 0, 0, 0, bytes.length, ...bytes]);
 
 describe('the frame splitter', () => {
-  test('returns the greeting, then whole frames, for any chunks', () => {
+  test('returns the greeting, then whole frames, for any chunks', async () => {
     const pieces = [greeting, frame('one'), frame('two'.repeat(300)), frame('3')];
     const stream = Buffer.concat(pieces);
-    assert(
+    await assert(
       property(array(nat(stream.length), { maxLength: 20 }), (cuts) => {
         const splitter = new FrameSplitter();
         const ends = [...cuts.toSorted((a, b) => a - b), stream.length];
@@ -36,9 +36,9 @@ describe('the frame splitter', () => {
     );
   });
 
-  test('returns the beginning of a frame that is too long, and skips the rest, for any chunks', () => {
+  test('returns the beginning of a frame that is too long, and skips the rest, for any chunks', async () => {
     const lengths = array(nat(300), { minLength: 1, maxLength: 8 });
-    assert(
+    await assert(
       property(lengths, array(nat(3_000), { maxLength: 20 }), (packets, cuts) => {
         const frames = packets.map((length) => frame('x'.repeat(length + 1)));
         const stream = Buffer.concat([greeting, ...frames]);

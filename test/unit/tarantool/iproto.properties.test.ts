@@ -22,8 +22,8 @@ const { value } = fc.letrec((tie) => ({
   ),
 }));
 
-test('every value that a node returns is decoded', () => {
-  fc.assert(
+test('every value that a node returns is decoded', async () => {
+  await fc.assert(
     fc.property(sync, value, (number, returned) => {
       const frame = replyFrame(number, returned);
       const header = readHeader(frame);
@@ -35,8 +35,8 @@ test('every value that a node returns is decoded', () => {
   );
 });
 
-test('every argument of a call reaches the node', () => {
-  fc.assert(
+test('every argument of a call reaches the node', async () => {
+  await fc.assert(
     fc.property(sync, fc.array(value, { maxLength: 3 }), (number, args) => {
       const frame = encodeCall(number, 'echo', args);
       expect(readRequestSync(frame)).toBe(number);

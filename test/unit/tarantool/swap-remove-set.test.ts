@@ -2,9 +2,9 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SwapRemoveSet } from '../../../src/tarantool/swap-remove-set.js';
 
-test('a SwapRemoveSet has the members that were added and not deleted, in any order', () => {
+test('a SwapRemoveSet has the members that were added and not deleted, in any order', async () => {
   const steps = fc.array(fc.record({ adds: fc.boolean(), name: fc.integer({ min: 0, max: 9 }) }));
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (story) => {
       const all = Array.from({ length: 10 }, (_, name) => ({ name, index: -1 }));
       const roster = new SwapRemoveSet<(typeof all)[number]>();

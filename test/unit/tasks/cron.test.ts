@@ -43,11 +43,11 @@ test('a time that is skipped when the clocks go forward runs at the change', () 
   expect(times).toEqual(['03-29T01:00', '03-30T00:30']);
 });
 
-test('after a downtime, only the latest time is due', () => {
+test('after a downtime, only the latest time is due', async () => {
   const hourly = new CronTimes('0 * * * *', 'UTC');
   const hourMs = 60 * minuteMs;
   const time = fc.integer({ min: Date.parse('2026-01-01'), max: Date.parse('2030-01-01') });
-  fc.assert(
+  await fc.assert(
     fc.property(time, fc.integer({ min: hourMs, max: 1000 * hourMs }), (lastMs, downtimeMs) => {
       const nowMs = lastMs + downtimeMs;
       expect(hourly.findDue(lastMs, nowMs)).toBe(nowMs - (nowMs % hourMs));

@@ -53,10 +53,10 @@ test.each([
   expect(describeFailure(thrown).message).toBe(message);
 });
 
-test('any thrown value gives a failure that a node can store', () => {
+test('any thrown value gives a failure that a node can store', async () => {
   const value = fc.anything({ withBigInt: true, withNullPrototype: true });
   const error = fc.record({ message: value, name: value, code: value, cause: value }).map(createError);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(value, error), (thrown) => {
       expect(describeFailure(thrown)).toEqual({ code: expect.any(String), message: expect.any(String) });
     }),

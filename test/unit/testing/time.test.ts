@@ -49,7 +49,7 @@ test.for<[string, unknown]>([
   expect(evaluate(code)).toBe(expected);
 });
 
-test('a period of the moved time has exactly the changes that are shown in it', () => {
+test('a period of the moved time has exactly the changes that are shown in it', async () => {
   const ms = fc.nat({ max: 5 });
   const moves = fc.array(fc.record({ pauseMs: ms, stepMs: ms }), { maxLength: 4 });
   const hasSameChanges = fc.property(moves, fc.nat({ max: 45 }), (drawnMoves, boundMs) => {
@@ -67,5 +67,5 @@ test('a period of the moved time has exactly the changes that are shown in it', 
       expect(real <= time.toLastReal(bound)).toBe(time.fromReal(real) <= bound);
     }
   });
-  fc.assert(hasSameChanges);
+  await fc.assert(hasSameChanges);
 });

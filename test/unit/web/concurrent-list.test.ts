@@ -54,9 +54,9 @@ test('two first visits store their examples once', () => {
   expect(listContents()).toEqual(['example', 'typed']);
 });
 
-test('whatever three pages do, the last text that each has typed into an open entry is stored', () => {
+test('whatever three pages do, the last text that each has typed into an open entry is stored', async () => {
   const step = fc.record({ page: fc.nat(2), id: fc.constantFrom('a', 'b', 'c'), removes: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const { openPage, listContents } = createStorage({ a: 'old A', b: 'old B' });
       const pages = [openPage(), openPage(), openPage()];

@@ -74,9 +74,9 @@ test.each(['', ' ', 'abc', '50 00', '1.2.3', '5,00,00', '5²', '5.-', '-12€50'
   },
 );
 
-test('a number in the notation of any country is that number, or there is a message', () => {
+test('a number in the notation of any country is that number, or there is a message', async () => {
   const locales = ['en', 'de', 'fr', 'de-CH', 'sv', 'pt-BR', 'ja'];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...locales),
       fc.integer({ min: -(10 ** 9), max: 10 ** 9 }),
@@ -138,10 +138,10 @@ describe('a date', () => {
     expect(explainInvalidText({ input: 'day' }, typed)).toBe(message);
   });
 
-  test('in the notation of any country is that date, or the message offers a text for that date', () => {
+  test('in the notation of any country is that date, or the message offers a text for that date', async () => {
     const days = fc.date({ min: new Date('1900-01-01'), max: new Date('2100-01-01'), noInvalidDate: true });
     const locales = fc.constantFrom('en-US', 'en-GB', 'de', 'fr', 'nl', 'sv', 'ja');
-    fc.assert(
+    await fc.assert(
       fc.property(days, locales, (day, locale) => {
         const typed = day.toLocaleDateString(locale, { timeZone: 'UTC' });
         const offer = /enter (.+) or (.+)\.$/.exec(explainInvalidText({ input: 'day' }, typed));

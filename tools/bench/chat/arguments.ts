@@ -31,7 +31,7 @@ export const chatUsage = `--chat measures what one message of a chat costs while
 
   --parts A,B     what to measure (default: all):
       gateway     the scenarios on a gateway with one node
-      zero        the scenarios on Zero, which needs PostgreSQL, and this command on Node 24 or later
+      zero        the scenarios on Zero, which needs PostgreSQL
       growth      the scenarios on a gateway with ten times the stored messages
       rate        the time until the screen, with ${messagesPerSecond} messages a second to random channels
   --only A,B      some of the scenarios: ${scenarioNames.join(', ')}

@@ -37,7 +37,6 @@ interface Server {
 }
 
 const peerFolder = join(packageRoot, 'tools/bench/chat/peer');
-const minNodeVersion = 24;
 /** Zero first copies all rows. */
 const startTimeoutMs = 180_000;
 
@@ -47,11 +46,6 @@ const clientModuleSchema = z.object({
 
 /** Finds PostgreSQL, and installs the packages of Zero once. Rejects with an OperatorError that says what to install. */
 export async function prepareZero(environment: NodeJS.ProcessEnv, output: Output): Promise<ZeroPrograms> {
-  // The clients of Zero run in this process, and both sides get the same Node.
-  if (Number.parseInt(process.versions.node, 10) < minNodeVersion)
-    throw new OperatorError(`Zero needs Node ${minNodeVersion} or later`, [
-      `run "nvm install ${minNodeVersion}", or leave Zero out: --parts gateway,growth,rate`,
-    ]);
   const postgresFolder = await findPostgres(environment);
   const project = join(peerFolder, 'project');
   return { postgresFolder, folder: await installPeer({ name: zeroName, project }, environment, output) };

@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { groupBy } from '../../../src/base/group-by.js';
 import {
   customersPerDistrict,
   firstDeliveredPerDistrict,
@@ -54,7 +53,7 @@ async function readState(readTable: TableReader) {
     amount: cents,
     delivered_at: z.unknown(),
   });
-  const linesByOrder = groupBy(lines, toOrderId);
+  const linesByOrder = Map.groupBy(lines, toOrderId);
   const orders = await read('orders', {
     ...orderKey,
     customer: int,
@@ -115,8 +114,8 @@ function* compareOrders({ orders, openOrders }: State): Generator<Comparison> {
 
 function* compareCustomers({ customers, orders, payments }: State): Generator<Comparison> {
   const delivered = orders.filter(({ carrier }) => carrier !== null);
-  const deliveredByCustomer = groupBy(delivered, (order) => `${order.district}:${order.customer}`);
-  const paymentsByCustomer = groupBy(
+  const deliveredByCustomer = Map.groupBy(delivered, (order) => `${order.district}:${order.customer}`);
+  const paymentsByCustomer = Map.groupBy(
     payments,
     (payment) => `${payment.customer_district}:${payment.customer}`,
   );
@@ -134,7 +133,7 @@ const isNew = ({ number }: Numbers<'number'>): boolean => number > customersPerD
 const refill = 91;
 
 function* compareStocks({ stocks, lines }: State): Generator<Comparison> {
-  const soldByItem = groupBy(lines.filter(isNew), (line) => line.item_id);
+  const soldByItem = Map.groupBy(lines.filter(isNew), (line) => line.item_id);
   for (const { item_id, quantity, ytd, order_count } of stocks) {
     const sold = soldByItem.get(item_id) ?? [];
     yield ['sales of a stock', ytd, sum(sold, 'quantity')];

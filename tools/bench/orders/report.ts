@@ -1,4 +1,3 @@
-import { groupBy } from '../../../src/base/group-by.js';
 import { alignColumns } from '../../../src/base/terminal.js';
 import { percentile } from '../../testkit/percentile.js';
 import { gatewayName } from '../harness/bench-targets.js';
@@ -8,13 +7,13 @@ import { type Round, twoServersSuffix } from './rounds.js';
 
 /** Returns a string such as `2 CONFLICT`, or `0`. */
 export function formatFailures(failures: readonly string[]): string {
-  const counts = Array.from(groupBy(failures, String), ([failure, all]) => `${all.length} ${failure}`);
+  const counts = Array.from(Map.groupBy(failures, String), ([failure, all]) => `${all.length} ${failure}`);
   return counts.join(', ') || '0';
 }
 
 const computeRate = (rounds: readonly Round[]): number => median(rounds.map(({ perSecond }) => perSecond));
-const groupByClients = (rounds: readonly Round[]) => groupBy(rounds, ({ clientCount }) => clientCount);
-const groupBySystem = (rounds: readonly Round[]) => groupBy(rounds, ({ system }) => system);
+const groupByClients = (rounds: readonly Round[]) => Map.groupBy(rounds, ({ clientCount }) => clientCount);
+const groupBySystem = (rounds: readonly Round[]) => Map.groupBy(rounds, ({ system }) => system);
 const computeMeanRate = (rounds: readonly Round[]): number =>
   geometricMean(Array.from(groupByClients(rounds).values(), computeRate));
 

@@ -28,8 +28,7 @@ of ${full.seconds} s, or with --quick in ${quick.rounds} rounds of ${quick.secon
       overload    other users while one sends expensive reads over 200 connections
       serve       nothing: keeps the nodes and the gateway running until Ctrl-C, for a profiler
 
-The peer needs PostgreSQL and Node 22 or later. If they are not found, set POSTGRES_BIN to the
-folder of initdb, and PEER_NODE to the node binary.`;
+The peer needs PostgreSQL. If it is not found, set POSTGRES_BIN to the folder of initdb.`;
 
 /** @throws ConfigError with every problem in it */
 export function parsePagesArguments(args: readonly string[]): PagesPlan {

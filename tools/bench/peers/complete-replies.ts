@@ -18,7 +18,7 @@ export class CompleteReplies extends EventEmitter {
   constructor(address: { readonly host: string; readonly port: number }) {
     super();
     this.#socket = connect({ ...address, noDelay: true });
-    this.#socket.on('data', (chunk) => this.#take(chunk));
+    this.#socket.on('data', (chunk: Buffer) => this.#take(chunk));
     // The benchmark is pointless without the database: the process must fail with the reason.
     this.#socket.on('error', (error) => {
       throw error;

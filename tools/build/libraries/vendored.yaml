@@ -7,17 +7,18 @@
 # comment names. A copy has no version if the version is unknown. The prefix "generic:" marks what is no npm package.
 
 # Fonts in dist/style.css: see their name tables.
-graphiql@5.4.0:
+graphiql@6.1.2:
+  generic:codicon@1.15: CC-BY-4.0 © Microsoft Corporation
   generic:fira-code@5.002: OFL-1.1 © 2014-2020 The Fira Code Project Authors
   generic:roboto@2.137: Apache-2.0 © 2011 Google Inc.
 
-monaco-editor@0.52.2:
+monaco-editor@0.57.0:
   # The headers of their files in esm/vs/base.
-  dompurify@3.1.7: Apache-2.0 OR MPL-2.0 © Cure53 and other contributors
+  dompurify@3.4.15: Apache-2.0 OR MPL-2.0 © Cure53 and other contributors
   marked@14.0.0: MIT © 2011-2024 Christopher Jeffrey
-  generic:node-path@20.9.0: MIT © Joyent, Inc. and other Node contributors
+  generic:node-path@22.15.0: MIT © Joyent, Inc. and other Node contributors
   generic:codicon: CC-BY-4.0 © Microsoft Corporation
-  # Paths in esm/vs/language/json, with the versions in package-lock.json at the tag of the release.
+  # The folders of esm/external that the JSON mode imports, with the versions in package-lock.json at the commit of the release.
   '@vscode/l10n@0.0.18': MIT © Microsoft Corporation
   jsonc-parser@3.2.1: MIT © Microsoft
   vscode-json-languageservice@5.3.11: MIT © Microsoft; 2013, Nick Fitzgerald
@@ -25,12 +26,8 @@ monaco-editor@0.52.2:
   vscode-languageserver-types@3.17.5: MIT © Microsoft Corporation
   vscode-uri@3.0.8: MIT © Microsoft
 
-# A fork, which advisories do not name. It does not state its base, so this is the first release of the same minor version.
-picomatch-browser@2.2.6:
-  picomatch@2.2.0: MIT © 2017-present Jon Schlinkert
-
 # The libraries of its third-party notices in the files that GraphiQL loads: standalone, and the plugins babel, estree and graphql.
-prettier@3.10.1:
+prettier@3.10.3:
   '@babel/code-frame@8.0.6': MIT © 2014-present Sebastian McKenzie and other contributors
   '@babel/helper-validator-identifier@8.0.6': MIT © 2014-present Sebastian McKenzie and other contributors
   '@babel/parser@8.1.0': MIT © 2012-2014 various contributors

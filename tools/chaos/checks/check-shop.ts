@@ -1,4 +1,3 @@
-import { groupBy } from '../../../src/base/group-by.js';
 import type { Outcome } from '../../testkit/history.js';
 
 /** An `ok` upsert has the value 1 for `wasAdded`, otherwise 0; an `ok` payment has the new balance of the payer. */
@@ -55,8 +54,10 @@ export const checkPayments: ShopCheck = function* (operations, { wallets }) {
 
 /** The reviews of an author are those added and not removed, and within the limit. */
 export const checkLimits: ShopCheck = function* (operations, { reviews }) {
-  const rows = groupBy(reviews, ({ author }) => author);
-  for (const [author, own] of groupBy(operations, ({ step }) => ('author' in step ? step.author : null))) {
+  const rows = Map.groupBy(reviews, ({ author }) => author);
+  for (const [author, own] of Map.groupBy(operations, ({ step }) =>
+    'author' in step ? step.author : null,
+  )) {
     if (author === null) continue;
     const count = rows.get(author)?.length ?? 0;
     const { low, high } = rangeOf(0, own, ({ kind }) => (kind === 'add review' ? 1 : -1));
@@ -67,8 +68,8 @@ export const checkLimits: ShopCheck = function* (operations, { reviews }) {
 
 /** An upserted value has one row, and at most one response with `wasAdded`. */
 export const checkUpserts: ShopCheck = function* (operations, { customers }) {
-  const rows = groupBy(customers, ({ email }) => email);
-  for (const [email, own] of groupBy(operations, ({ step }) => ('email' in step ? step.email : null))) {
+  const rows = Map.groupBy(customers, ({ email }) => email);
+  for (const [email, own] of Map.groupBy(operations, ({ step }) => ('email' in step ? step.email : null))) {
     if (email === null) continue;
     const count = rows.get(email)?.length ?? 0;
     if (count > Number(mayBeApplied(own)) || count < Number(isApplied(own)))
@@ -81,13 +82,13 @@ export const checkUpserts: ShopCheck = function* (operations, { customers }) {
 /** An order is stored with all of its items or with none, from its addition until its removal. */
 export const checkCascades: ShopCheck = function* (operations, { orders, items }) {
   const stored = new Set(orders.map(({ id }) => id));
-  const children = groupBy(items, ({ orderId }) => orderId);
+  const children = Map.groupBy(items, ({ orderId }) => orderId);
   for (const id of new Set([...stored, ...children.keys()])) {
     const count = children.get(id)?.length ?? 0;
     if (!stored.has(id)) yield `${count} items refer to order ${id}, which is missing`;
     else if (count !== itemsPerOrder) yield `order ${id} has ${count} of ${itemsPerOrder} items`;
   }
-  for (const [id, own] of groupBy(operations, ({ step }) => ('order' in step ? step.order : null))) {
+  for (const [id, own] of Map.groupBy(operations, ({ step }) => ('order' in step ? step.order : null))) {
     if (id === null) continue;
     const adds = own.filter(({ step }) => step.kind === 'add order');
     const removals = own.filter(({ step }) => step.kind === 'remove order');

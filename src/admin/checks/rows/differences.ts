@@ -2,7 +2,6 @@
  * Finds the differences in what the nodes had at one position of the log. It does not decide which node is right: a lost row can
  * spread to the majority, by joins and by replication between followers.
  */
-import { groupBy } from '../../../base/group-by.js';
 import type { ByNode } from './compared-nodes.js';
 import type { RowList } from './comparison-calls.js';
 
@@ -14,7 +13,7 @@ export interface NodeGroup<Value> {
 
 /** Returns the smallest group first. */
 export function groupNodes<Value>(values: ByNode<Value>): readonly NodeGroup<Value>[] {
-  const groups = groupBy([...values.keys()].toSorted(), (node) => values.get(node));
+  const groups = Map.groupBy([...values.keys()].toSorted(), (node) => values.get(node));
   return [...new Set(values.values())]
     .map((value) => ({ value, nodes: groups.get(value) ?? [] }))
     .toSorted((one, other) => one.nodes.length - other.nodes.length);

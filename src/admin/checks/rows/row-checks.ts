@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.js';
 import { formatQuantity } from '../../../base/quantities.js';
 import {
   type CheckFinding,
@@ -58,7 +57,7 @@ function describeCount({ value, nodes }: NodeGroup<number | null>): string {
 }
 
 function describeRows(rows: readonly RowDifference[]): readonly string[] {
-  return [...groupBy(rows, ({ kind }) => kind)].map(([kind, ofKind]) => {
+  return [...Map.groupBy(rows, ({ kind }) => kind)].map(([kind, ofKind]) => {
     const keys = ofKind.slice(0, maxNamedRows).map(formatKey).join(', ');
     return ofKind.length > maxNamedRows ? `${kind}: ${keys} and more` : `${kind}: ${keys}`;
   });
@@ -68,7 +67,7 @@ const formatKey = ({ key }: RowDifference): string =>
   key.length > maxKeyLength ? `${key.slice(0, maxKeyLength)}...` : key;
 
 function warnOfSkippedNodes({ skippedNodes }: NodeComparison): readonly CheckVerdict[] {
-  return [...groupBy(skippedNodes, ({ reason }) => reason)].map(([reason, skipped]) =>
+  return [...Map.groupBy(skippedNodes, ({ reason }) => reason)].map(([reason, skipped]) =>
     warning(
       `not compared: ${skipped.map(({ name }) => name).join(', ')} (${reason})`,
       'correct that, and run check again',
@@ -78,7 +77,7 @@ function warnOfSkippedNodes({ skippedNodes }: NodeComparison): readonly CheckVer
 
 function warnOfSkippedSpaces(spaces: readonly ComparedSpace[]): readonly CheckVerdict[] {
   const skipped = spaces.filter(({ problem }) => problem !== null);
-  return [...groupBy(skipped, ({ problem }) => problem)].map(([problem, group]) =>
+  return [...Map.groupBy(skipped, ({ problem }) => problem)].map(([problem, group]) =>
     warning(`not fully compared: ${joinTitles(group)} (${problem})`, 'if that can change, run check again'),
   );
 }

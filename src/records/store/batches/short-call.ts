@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.js';
 import type { SwapRemoveMember } from '../../../tarantool/swap-remove-set.js';
 import type { Ticket } from './fair-queue.js';
 import type { ReadJob } from './job.js';
@@ -50,8 +49,8 @@ export function splitCall(call: ShortCall): readonly ShortCall[] {
 function splitByCallers(call: ShortCall): readonly ShortCall[] {
   const parts: Set<object>[] = [];
   let partMs = Infinity;
-  const ticketsByCaller = groupBy(call.tickets, ({ job }) => job.subject);
-  for (const [subject, jobs] of groupBy(call.jobs, (job) => job.subject)) {
+  const ticketsByCaller = Map.groupBy(call.tickets, ({ job }) => job.subject);
+  for (const [subject, jobs] of Map.groupBy(call.jobs, (job) => job.subject)) {
     const callerMs = ticketsByCaller.get(subject)?.reduce((sum, { load }) => sum + load, 0) ?? 0;
     if (partMs + callerMs > maxLiveCallMs) {
       parts.push(new Set());

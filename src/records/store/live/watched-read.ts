@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { groupBy } from '../../../base/group-by.js';
 import { listIdParts, type Id } from '../../model/ids.js';
 import type { Row } from '../../model/row.js';
 import type { Space, SpaceField } from '../../model/space.js';
@@ -172,7 +171,7 @@ export class WatchedRead implements ImpactReceiver {
     const code = keyField && toValueCode(keyField, readJoinValue(row, keyField));
     if (keyField === null || code === null) return [...this.lookups.values()];
 
-    this.#lookupsByCode ??= groupBy([...this.lookups.values()], ({ key }) =>
+    this.#lookupsByCode ??= Map.groupBy([...this.lookups.values()], ({ key }) =>
       toValueCode(keyField, listIdParts(key)[0]),
     );
     const withoutCode = this.#lookupsByCode.get(null) ?? [];

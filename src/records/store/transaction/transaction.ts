@@ -27,7 +27,7 @@ import { WriteSize } from '../../query/write-size.js';
 import type { Access } from '../access.js';
 import { completeGroups } from '../groups.js';
 import { skipRows } from '../offsets.js';
-import { beginAggregation, chargeResponseBytes, copyOperation, type StoreOperation } from '../operation.js';
+import { beginAggregation, chargeResponseBytes, type StoreOperation } from '../operation.js';
 import { testRow } from '../row-tests.js';
 import type { GrowingWrite, IdDrawer } from '../sharded/sharded-writes.js';
 import type { StoreServices } from '../store-services.js';
@@ -134,7 +134,7 @@ export class StoreTransaction {
       // A wrong prediction would make the code wait for a shard that it does not need.
       patterns: services.shardedWrites ? null : readPatterns,
       // With the copy, a row that is read twice counts once for the limit of bytes.
-      readStored: (read) => services.reader.read(read, copyOperation(operation)),
+      readStored: (read) => services.reader.read(read, { ...operation }),
       drawId: (space) => this.#dryRuns.newIds.drawEarly(space),
     });
   }

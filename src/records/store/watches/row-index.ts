@@ -1,4 +1,3 @@
-import { groupBy } from '../../../base/group-by.js';
 import { Row } from '../../model/row.js';
 import type { Space, SpaceField } from '../../model/space.js';
 import type { RowFilter } from '../../query/filter.js';
@@ -32,7 +31,8 @@ function getIndex(rows: readonly Row[], field: SpaceField): RowsByCode {
   const indexesByField = indexes.get(rows) ?? new Map<SpaceField, RowsByCode>();
   indexes.set(rows, indexesByField);
   const index =
-    indexesByField.get(field) ?? groupBy(rows, (row) => toValueCode(field, Row.readOrDefault(row, field)));
+    indexesByField.get(field) ??
+    Map.groupBy(rows, (row) => toValueCode(field, Row.readOrDefault(row, field)));
   indexesByField.set(field, index);
   return index;
 }

@@ -72,7 +72,7 @@ describe('an archive of shards', needs('vshard'), () => {
     })();
     await work().finally(() => ended.abort());
     await writing;
-    return fc.sample(fc.noBias(fc.integer({ min, max: Date.now() })), timeCount);
+    return fc.sample(fc.noBias(fc.integer({ min, max: Date.now() })), { numRuns: timeCount });
   }
 
   async function restoreCopy(shards: string[], ...options: string[]) {

@@ -112,7 +112,7 @@ test.each<['csv' | 'jsonl', Record<string, string>, Options]>([
   ['jsonl', {}, {}],
 ])('what an export wrote as %s with %j comes back equal', async (format, parameters, options) => {
   await fc.assert(
-    fc.asyncProperty(tables, async ({ columns, rows, chunkSize }) => {
+    fc.property(tables, async ({ columns, rows, chunkSize }) => {
       const titled = columns.map((field) => ({ field, title: field.graphqlName }));
       const encoder = encoderFactories[format](titled, new Map(Object.entries(parameters)));
       const content =
@@ -138,7 +138,7 @@ const unify = (value: unknown) => (typeof value === 'string' ? value.replace(/\.
 test('what an export wrote as a workbook comes back equal', async () => {
   // A sheet has no quotes that would tell the string NULL from a marker, so the option `null` is given.
   await fc.assert(
-    fc.asyncProperty(tables, async ({ columns, rows }) => {
+    fc.property(tables, async ({ columns, rows }) => {
       const titled = columns.map((field) => ({ field, title: field.graphqlName }));
       const page = rows.map((row) => columns.map((field) => toOutput(row[field.index], field)));
       const content = await buffer(

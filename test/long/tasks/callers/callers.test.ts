@@ -346,7 +346,7 @@ test('a task changes exactly the rows that its caller could change by hand', asy
     mutation: fc.constantFrom('changeSelection', 'changeBypassing', 'changeInBypassingTask'),
     filter: filters,
   });
-  const property = fc.asyncProperty(cases, async ({ login, action, mutation, filter }) => {
+  const property = fc.property(cases, async ({ login, action, mutation, filter }) => {
     await reset();
     const untouched = await listRows('contacts');
     const notice = await changeByHand(login, action, filter);

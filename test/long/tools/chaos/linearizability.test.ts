@@ -139,14 +139,14 @@ function live(plan: typeof lives extends fc.Arbitrary<infer T> ? T : never): Reg
 }
 
 describe('Whatever clients do', () => {
-  test('a register that is as it should be is found so, with hundreds of operations', () => {
+  test('a register that is as it should be is found so, with hundreds of operations', async () => {
     const property = fc.property(lives, (plan) => {
       expect(checkRegister(live(plan), 0)).toEqual({ kind: 'linearizable' });
     });
-    fc.assert(property, { numRuns: 100 });
+    await fc.assert(property, { numRuns: 100 });
   });
 
-  test('a read of a value that was overwritten before its begin is found', () => {
+  test('a read of a value that was overwritten before its begin is found', async () => {
     const property = fc.property(lives, (plan) => {
       const operations = live(plan);
       const end = Math.max(0, ...operations.map(({ completedAt }) => completedAt ?? 0));
@@ -162,6 +162,6 @@ describe('Whatever clients do', () => {
       const all = [...operations, late(0, {}), late(2, { action: { kind: 'write', value: -2 } }), stale];
       expect(checkRegister(all, 0)).toMatchObject({ kind: 'violated', firstViolation: stale });
     });
-    fc.assert(property, { numRuns: 50 });
+    await fc.assert(property, { numRuns: 50 });
   });
 });

@@ -23,7 +23,7 @@ class Client {
 
   constructor(port: number) {
     this.socket = createConnection({ host: '127.0.0.1', port, allowHalfOpen: true });
-    this.socket.on('data', (bytes) => (this.received = Buffer.concat([this.received, bytes])));
+    this.socket.on('data', (bytes: Buffer) => (this.received = Buffer.concat([this.received, bytes])));
     this.socket.on('end', () => (this.ended = 'end'));
     this.socket.on('error', () => (this.ended = 'reset'));
     clients.push(this);
@@ -200,7 +200,7 @@ describe('A link that carries Tarantool’s protocol', () => {
     requests = Buffer.alloc(0);
     await setUp({ carries: 'iproto' }, (socket) => {
       socket.write(greeting);
-      socket.on('data', (bytes) => (requests = Buffer.concat([requests, bytes])));
+      socket.on('data', (bytes: Buffer) => (requests = Buffer.concat([requests, bytes])));
     });
   });
 

@@ -173,8 +173,8 @@ test('an open form and the live table outlast their token, as does a subscriptio
   });
   await page.getByRole('link', { name: 'GraphiQL' }).click();
   await page.locator('.graphiql-query-editor .monaco-editor').waitFor();
-  await page.getByRole('tab', { name: 'WatchLeader' }).click();
-  await page.locator('.graphiql-execute-button').click();
+  await page.locator('.graphiql-tab-button', { hasText: 'WatchLeader' }).click();
+  await page.locator('.graphiql-execute-button-primary').click();
   await seeText(page, '.graphiql-response', /"kind": "CURRENT"/);
   await waitFor('the subscription is renewed', () => events >= 2, { timeoutMs: 30_000 });
   expect(provider.grants).not.toContain('refused');

@@ -122,7 +122,7 @@ test('GraphiQL subscribes over an event stream if WebSockets are blocked', async
   const page = await open('graphiql?query=subscription{leadershipChanged{kind}}');
   await seeText(page, '.graphiql-query-editor', /leadershipChanged/);
   await seeText(page, '#link', /Subscriptions use event streams/);
-  await page.locator('.graphiql-execute-button').click();
+  await page.locator('.graphiql-execute-button-primary').click();
   await seeText(page, '.graphiql-response', /"kind": "CURRENT"/);
 });
 

@@ -38,10 +38,10 @@ test('the console and GraphiQL work at /staff, without a slash at the end', asyn
   await page.locator('.drawing .node.leader').waitFor();
 
   await page.getByRole('link', { name: 'GraphiQL' }).click();
-  const run = page.locator('.graphiql-execute-button');
+  const run = page.locator('.graphiql-execute-button-primary');
   await run.click();
   await seeText(page, '.graphiql-response', /"name": "John Doe"/);
-  await page.getByRole('tab', { name: 'WatchLeader' }).click();
+  await page.locator('.graphiql-tab-button', { hasText: 'WatchLeader' }).click();
   await run.click();
   await seeText(page, '.graphiql-response', /"kind": "CURRENT"/);
   expect(page.url()).toBe(`${proxy.url}/graphiql`);

@@ -143,8 +143,8 @@ test('GraphiQL uses the token entered in the console', async () => {
     ['ListEmployees', /"name": "John Doe"/],
     ['WatchLeader', /"kind": "CURRENT"/],
   ] as const) {
-    await page.getByRole('tab', { name: tab }).click();
-    await page.locator('.graphiql-execute-button').click();
+    await page.locator('.graphiql-tab-button', { hasText: tab }).click();
+    await page.locator('.graphiql-execute-button-primary').click();
     await seeText(page, '.graphiql-response', result);
   }
   expect(await page.locator('#link').textContent()).toBe('');
@@ -154,7 +154,7 @@ const untilStored = (page: Page, text: string) =>
   waitFor(`${text} is stored`, async () => JSON.stringify(await stored(page)).includes(text));
 
 test.each([
-  ['graphiql', '.graphiql-execute-button'],
+  ['graphiql', '.graphiql-execute-button-primary'],
   ['playground', '[title^="Execute Query"]'],
 ])('%s keeps tabs and history until the user changes or clears the token', async (path, runButton) => {
   const page = await openConsole();

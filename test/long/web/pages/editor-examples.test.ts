@@ -18,7 +18,7 @@ const visit = useBrowser();
 
 test.each([
   ['playground', 'Add a member', '[title^="Execute Query"]'],
-  ['graphiql', 'AddMember', '.graphiql-execute-button'],
+  ['graphiql', 'AddMember', '.graphiql-execute-button-primary'],
 ])('the example mutation of %s runs untouched with a reference to a string key', async (path, tab, play) => {
   const gateway = await startGateway(cluster());
   onTestFinished(() => gateway.stop());

@@ -54,7 +54,7 @@ async function takeQuorum(): Promise<() => Promise<void>> {
 }
 
 describe.each([
-  { path: 'graphiql', asEditor: asGraphiql, button: '.graphiql-execute-button' },
+  { path: 'graphiql', asEditor: asGraphiql, button: '.graphiql-execute-button-primary' },
   { path: 'playground', asEditor: asPlayground, button: '[title^="Execute Query"]' },
 ])('/$path', ({ path, asEditor, button }) => {
   async function open(

@@ -14,7 +14,7 @@ test.each([
     path: 'graphiql',
     asEditor: asGraphiql,
     queryEditor: '.graphiql-query-editor .monaco-editor',
-    tab: '[role=tab]',
+    tab: '.graphiql-tab-button',
     storageKey: 'graphiql:tabState',
   },
   {

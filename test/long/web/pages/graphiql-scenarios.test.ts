@@ -33,7 +33,9 @@ test('GraphiQL offers its tabs and its run button only when they work', async ()
   await page.reload({ waitUntil: 'commit' });
   const download = await waitFor('the editor is requested', async () => held[0] ?? null);
   await page.locator('.graphiql-container').waitFor();
-  expect(await page.locator('.graphiql-execute-button:visible, [role=tab]:visible').count()).toBe(0);
+  expect(
+    await page.locator('.graphiql-execute-button-primary:visible, .graphiql-tab-button:visible').count(),
+  ).toBe(0);
   await download.continue();
   await choose('Watch the leader');
   await run();
@@ -104,6 +106,15 @@ test('GraphiQL shows that the gateway is unreachable, and resumes subscriptions 
   }
 });
 
+test('in GraphiQL, Enter leads from the frame of the editor to its text', async () => {
+  const { page, seesResult } = await openGraphiql();
+  await page.getByRole('button', { name: 'Copy operation' }).focus();
+  for (const key of ['Tab', 'Enter', 'Control+a', 'Delete']) await page.keyboard.press(key);
+  await page.keyboard.type('{ typed: __typename }');
+  await page.keyboard.press('Control+Enter');
+  await seesResult(/"typed": "Query"/);
+});
+
 test('GraphiQL links to the schema', async () => {
   const { page } = await openGraphiql();
   const download = page.waitForEvent('download');
@@ -121,14 +132,25 @@ test('on a phone, GraphiQL says that a subscription has ended with its tab, and 
     expect(await page.locator('#link').textContent()).toBe('');
     await leaveTab();
     await page.locator('#link', { hasText: 'The subscription has stopped' }).waitFor();
-    await page.getByRole('button', { name: 'Execute query' }).waitFor();
+    await page.getByRole('button', { name: 'Run operation' }).waitFor();
   }
 
   await choose('Watch the leader');
-  await page.getByRole('button', { name: 'Headers' }).click();
-  await page.locator('.graphiql-editor-tool').click();
+  await page.getByRole('button', { name: 'Show editor tools' }).click();
+  await page.getByText('Headers', { exact: true }).click();
+  await page.locator('.graphiql-editor-tool .monaco-editor:visible').click();
   await page.keyboard.type('{"Authorization":"Bearer x"}');
   const sent = page.waitForRequest('**/graphql/stream');
   await run();
   expect((await sent).headers()).toMatchObject({ authorization: 'Bearer x' });
+
+  // Neither the tabs nor the history have the token, and no collection can get it.
+  await page.locator('.graphiql-query-editor .monaco-editor').click();
+  await page.keyboard.insertText('# edited');
+  const readStorage = () => page.evaluate<string>('JSON.stringify([localStorage, sessionStorage])');
+  await waitFor('the tab is stored', () =>
+    page.evaluate<boolean>(`localStorage.getItem('graphiql:tabState').includes('# edited')`),
+  );
+  expect(await readStorage()).not.toContain('Bearer x');
+  expect(await page.getByRole('button', { name: /Collections|Save operation/ }).count()).toBe(0);
 });

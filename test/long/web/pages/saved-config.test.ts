@@ -35,7 +35,7 @@ test('GraphiQL shows a saved field, and keeps what was typed', async () => {
   await page.locator('.graphiql-query-editor .monaco-editor').click();
   await page.keyboard.insertText('# unfinished');
   await page.getByRole('button', { name: 'Show Documentation Explorer' }).click();
-  await page.getByRole('link', { name: 'Book', exact: true }).click();
+  await page.getByRole('button', { name: 'TYPE Book', exact: true }).click();
   await declareBooks(place, optionalText('genre'));
   await seeText(page, '.graphiql-doc-explorer', /genre/);
   await seeText(page, '.graphiql-query-editor', /ListBooks[^]*# unfinished/);

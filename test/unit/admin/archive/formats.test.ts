@@ -23,12 +23,12 @@ function createBlock(rowBytes: number): Buffer {
   return Buffer.concat([fields, Buffer.of(0xa0 + paddingBytes), Buffer.alloc(paddingBytes), rows]);
 }
 
-test('a changed bit in the marker, the length or the rows of any block is found', () => {
+test('a changed bit in the marker, the length or the rows of any block is found', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 300 }), { maxLength: 2 });
   const changed = createBlock(40);
   const offset = fc.oneof(fc.nat(4), fc.integer({ min: 19, max: changed.length - 1 }));
   const shape = fc.record({ before: sizes, after: sizes, offset, bit: fc.nat(7), isClosed: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(shape, (drawn) => {
       const intact = Buffer.concat([header, ...drawn.before.map(createBlock)]);
       const log = Buffer.concat([
@@ -45,9 +45,9 @@ test('a changed bit in the marker, the length or the rows of any block is found'
   );
 });
 
-test('a log that is cut anywhere ends after its last complete block', () => {
+test('a log that is cut anywhere ends after its last complete block', async () => {
   const rowBytes = fc.oneof(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 65_530, max: 65_540 }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(rowBytes, { maxLength: 4 }), fc.nat(600), (sizes, missingBytes) => {
       const blocks = sizes.map(createBlock);
       const whole = Buffer.concat([header, ...blocks, endOfLog]);
@@ -68,10 +68,10 @@ test('a log whose header is still being written has no block', () => {
   expect(findFirstBlock(header.subarray(0, -1))).toBeNull();
 });
 
-test('the name of a segment is read as it was written', () => {
+test('the name of a segment is read as it was written', async () => {
   const untilMs = fc.integer({ min: 0, max: Date.UTC(9999, 0) });
   const segment = fc.record({ number: fc.nat(), untilMs, checksum: fc.stringMatching(/^[\da-f]{16}$/) });
-  fc.assert(
+  await fc.assert(
     fc.property(segment, (value) => {
       expect(parseSegmentName(formatSegmentName(value))).toEqual(value);
     }),
@@ -83,11 +83,11 @@ test('the unfinished download of a segment is no segment', () => {
   expect(parseSegmentName(`${name}.partial`)).toBeNull();
 });
 
-test('a position is read as it was printed', () => {
+test('a position is read as it was printed', async () => {
   const shard = fc.stringMatching(/^[a-z][a-z\d_-]*$/);
   const shardPosition = fc.record({ shard, generation: fc.nat(), base: fc.nat(), count: fc.nat() });
   const position = fc.uniqueArray(shardPosition, { minLength: 1, selector: (each) => each.shard });
-  fc.assert(
+  await fc.assert(
     fc.property(position, (value) => {
       expect(parsePosition(formatPosition(value))).toEqual(value);
     }),

@@ -77,10 +77,10 @@ function findExpiredPaths(all: readonly Generation[], cutoffMs: number): string[
   return oldestKept === undefined ? [] : listPathsBefore(all, oldestKept);
 }
 
-test('removing the expired files keeps each time from the cutoff on, and the newest state', () => {
+test('removing the expired files keeps each time from the cutoff on, and the newest state', async () => {
   const shape = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { maxLength: 4 });
   const time = fc.integer({ min: 990, max: 3200 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(shape, { maxLength: 3 }), time, fc.nat(300), (shapes, cutoffMs, laterMs) => {
       const all = shapes.map((bases, index) =>
         createGeneration(

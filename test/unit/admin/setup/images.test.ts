@@ -57,15 +57,19 @@ describe('An existing deployment', needs('the Git history'), () => {
     expect(await listImages(project)).toEqual([formerImage, formerImage]);
   });
 
-  test('gets its images back if the Dockerfile was deleted', async () => {
-    const project = await createOlderProject('0.8.0');
-    await rm(project.locate(path));
-    await project.setUp();
-    expect(await listImages(project)).toEqual([formerImage, formerImage]);
-  });
+  test.for(['0.6.0', '0.8.0'] as const)(
+    'gets its images back if the Dockerfile of %s was deleted',
+    async (version) => {
+      const project = await createOlderProject(version);
+      await rm(project.locate(path));
+      await project.setUp();
+      expect(await listImages(project)).toEqual([formerImage, formerImage]);
+    },
+  );
 
   test('keeps images that the user has chosen, without a conflict', async () => {
     const project = await createOlderProject('0.8.0');
+    await project.setUp();
     await project.edit(path, /3\.3\.5/g, '3.7.1');
     await project.edit(path, /$/, '# Mine\n');
     const { outcomes, problems } = await project.setUp();

@@ -43,12 +43,12 @@ test.each([
   'query ($v: [[Int!]]) { echo(grid: $v) }',
   'query ($v: Box) { echo(box: $v) other: echo(box: {size: 1, boxes: [$v]}) }',
   'query ($v: One) { echo(one: $v) }',
-])('arguments and errors are those of graphql-js: %s', (query) => {
+])('arguments and errors are those of graphql-js: %s', async (query) => {
   for (const name of ['v', '__proto__', 'toString']) {
     const document = parse(query.replaceAll('$v', `$${name}`));
     const plan = planOperation(schema, document, Object(getOperationAST(document)));
     assert(plan !== null);
-    const samples = fc.sample(value, { numRuns: 60 }).map((given) => ({ [name]: given }));
+    const samples = (await fc.sample(value, { numRuns: 60 })).map((given) => ({ [name]: given }));
     for (const variableValues of [{}, ...samples]) {
       expect(JSON.stringify(executePlan(plan, { contextValue: null, variableValues }))).toBe(
         JSON.stringify(execute({ schema, document, variableValues })),

@@ -90,7 +90,7 @@ const escape = (value: string) =>
 
 test.each(['NULL', '\\N'])('a dump with %s comes in right', async (marker) => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.option(text), { minLength: 1, maxLength: 4 }),
       fc.integer({ min: 5, max: 50 }),
       async (notes, chunkSize) => {

@@ -30,7 +30,7 @@ test('CSV records come back with their cells and line numbers, wherever the chun
     isPadded: fc.boolean(),
     chunkLength: fc.integer({ min: 1, max: 30 }),
   });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(cells, { maxLength: 4 }),
     layout,
     async (rows, { lineBreak, isPadded, chunkLength }) => {
@@ -57,7 +57,7 @@ function parseWithLibrary(line: string): readonly (readonly string[])[] | 'refus
 }
 
 test('a line with stray quotes is read or refused as by csv-parse', async () => {
-  const property = fc.asyncProperty(textOf('a', ' ', ',', '"'), async (line) => {
+  const property = fc.property(textOf('a', ' ', ',', '"'), async (line) => {
     const result = await readRecords([line]).then(
       (records) => records.map(({ cells }) => cells.map((cell) => cell ?? '')),
       () => 'refused',
@@ -67,7 +67,7 @@ test('a line with stray quotes is read or refused as by csv-parse', async () => 
   await fc.assert(property, runs);
 });
 
-test('a long number of JSON keeps its digits, and a string that looks like one stays unchanged', () => {
+test('a long number of JSON keeps its digits, and a string that looks like one stays unchanged', async () => {
   const numbers = fc.stringMatching(/^-?[1-9]\d{15,25}(\.\d{1,5})?$/);
   const property = fc.property(textOf('"', '\\', ':', '12345678901234567891'), numbers, (text, number) => {
     const parsed = JSON.parse(
@@ -75,12 +75,12 @@ test('a long number of JSON keeps its digits, and a string that looks like one s
     );
     expect([parsed.text, String(parsed[text])]).toEqual([text, number]);
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
-test('parseDigits reads up to 15 digits, and nothing else', () => {
+test('parseDigits reads up to 15 digits, and nothing else', async () => {
   const property = fc.property(textOf('0', '9', '1234', '/', ':'), (text) => {
     expect(parseDigits(text)).toBe(/^\d{1,15}$/.test(text) ? Number(text) : null);
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });

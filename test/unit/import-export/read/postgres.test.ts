@@ -65,7 +65,7 @@ describe('arrays', () => {
   const runs = { numRuns: 500 };
   const tricky = fc.string({ unit: fc.constantFrom(...'a1é{}"\\,;:[] \n'.split(''), 'NULL'), maxLength: 6 });
 
-  test('an array comes back as it was written, and no beginning of it is an array', () => {
+  test('an array comes back as it was written, and no beginning of it is an array', async () => {
     const list = fc.array(fc.option(tricky), { maxLength: 4 });
     const property = fc.property(fc.oneof(list, fc.array(list, { maxLength: 3 })), (items) => {
       const text = writeItem(items);
@@ -73,10 +73,10 @@ describe('arrays', () => {
       for (let length = 0; length < text.length; length++)
         expect(parsePostgresArray(text.slice(0, length))).toBeNull();
     });
-    fc.assert(property, runs);
+    await fc.assert(property, runs);
   });
 
-  test('no JSON but {} is an array of PostgreSQL', () => {
+  test('no JSON but {} is an array of PostgreSQL', async () => {
     const texts = fc.oneof(
       fc.json({ maxDepth: 2 }),
       tricky.map((text) => `{${text}}`),
@@ -85,7 +85,7 @@ describe('arrays', () => {
       const isBoth = parseJson(text) !== undefined && parsePostgresArray(text) !== null;
       expect(isBoth).toBe(text === '{}');
     });
-    fc.assert(property, runs);
+    await fc.assert(property, runs);
   });
 });
 

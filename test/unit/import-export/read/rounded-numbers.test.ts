@@ -51,7 +51,7 @@ const countProblems = async (json: string) =>
 test('JSON that JavaScript has printed is accepted, until a long number follows it', async () => {
   const texts = fc.array(fc.constantFrom('"', '\\', ',', ':', '[', long)).map((parts) => parts.join(''));
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.oneof(texts, fc.double({ min: -1e15, max: 1e15, noNaN: true }))),
       async (values) => {
         const json = JSON.stringify(values);

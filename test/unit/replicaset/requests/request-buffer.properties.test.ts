@@ -105,7 +105,7 @@ async function playOut(actions: readonly Action[]) {
 
 describe('the buffer, with any sequence of events', () => {
   it('settles and counts each request exactly once, by its deadline, and leaks no capacity', async () => {
-    const property = fc.asyncProperty(story, async (actions) => {
+    const property = fc.property(story, async (actions) => {
       const { buffer, entered } = await playOut(actions);
       const of = (how: string): number => entered.filter(({ endings }) => endings[0]?.how === how).length;
       for (const { endings, deadlineAt } of entered) {
@@ -128,7 +128,7 @@ describe('the buffer, with any sequence of events', () => {
   });
 
   it('resumes no request without a leader, after its deadline or after its client has disconnected', async () => {
-    const property = fc.asyncProperty(story, async (actions) => {
+    const property = fc.property(story, async (actions) => {
       const { entered } = await playOut(actions);
       for (const { endings, deadlineAt } of entered) {
         const [ending] = endings;
@@ -143,7 +143,7 @@ describe('the buffer, with any sequence of events', () => {
   });
 
   it('leaves no request waiting while a leader replies', async () => {
-    const property = fc.asyncProperty(story, async (actions) => {
+    const property = fc.property(story, async (actions) => {
       // One for each possible request.
       const answers = [...actions, null].map(() => ({ do: 'answer', which: 0 }) as const);
       const { waitingAtTheEnd } = await playOut([

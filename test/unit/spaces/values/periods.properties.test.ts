@@ -30,7 +30,7 @@ test.for([
   async (timeZone) => {
     const offsets = (await loadTimeZoneOffsets(timeZone)) ?? [];
     const change = fc.constantFrom(...offsets.filter((_, at) => at % 2 === 1));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(change, newYear), distance, anyPeriod, (seconds, beside, period) => {
         const nameAt = (ms: number) =>
           String(

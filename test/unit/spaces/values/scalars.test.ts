@@ -129,9 +129,9 @@ describe('a DateTime', () => {
   });
 });
 
-test('a price with up to 15 digits is stored as it was typed: as a number, a literal and a text', () => {
+test('a price with up to 15 digits is stored as it was typed: as a number, a literal and a text', async () => {
   const price = fc.tuple(fc.integer({ min: -(10 ** 9), max: 10 ** 9 }), fc.integer({ min: 1, max: 999_999 }));
-  fc.assert(
+  await fc.assert(
     fc.property(price, ([whole, fraction]) => {
       // No zeros at the end: a JSON number does not have them.
       const typed = `${whole}.${String(fraction).padStart(6, '0').replace(/0+$/, '')}`;
@@ -143,9 +143,9 @@ test('a price with up to 15 digits is stored as it was typed: as a number, a lit
   );
 });
 
-test('decimals of any length are read and compared by value', () => {
+test('decimals of any length are read and compared by value', async () => {
   const number = fc.tuple(fc.bigInt(-(10n ** 75n), 10n ** 75n), fc.integer({ min: -200, max: 200 }));
-  fc.assert(
+  await fc.assert(
     fc.property(number, number, ([a, x], [b, y]) => {
       const [first, second] = [`${a}E${x}`, `${b}E${y}`];
       const difference = a * 10n ** BigInt(x + 200) - b * 10n ** BigInt(y + 200);
@@ -155,9 +155,9 @@ test('decimals of any length are read and compared by value', () => {
   );
 });
 
-test('a time that is read is accepted as it is', () => {
+test('a time that is read is accepted as it is', async () => {
   const time = fc.tuple(fc.date({ noInvalidDate: true }), fc.integer({ min: 0, max: 999_999 }));
-  fc.assert(
+  await fc.assert(
     fc.property(time, ([date, nanoseconds]) => {
       const text = date.toISOString().replace('Z', `${String(nanoseconds).padStart(6, '0')}Z`);
       const read = asJson(dateTimeScalar.serialize(text));

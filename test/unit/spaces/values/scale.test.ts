@@ -2,10 +2,10 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { exceedsScale } from '../../../../src/records/values/scale.js';
 
-test('a decimal exceeds a scale unless shifting it by that scale gives an integer', () => {
+test('a decimal exceeds a scale unless shifting it by that scale gives an integer', async () => {
   const digits = fc.stringMatching(/^[0-2]{1,5}$/);
   const exponents = fc.integer({ min: -8, max: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom('', '-'),
       digits,

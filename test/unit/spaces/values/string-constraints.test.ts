@@ -79,9 +79,9 @@ describe('lower case', () => {
     expect(toLowercase(text)).toBe(expected);
   });
 
-  test('does not change again', () => {
+  test('does not change again', async () => {
     const unit = fc.constantFrom('I', 'J', 'İ', 'Α', 'Σ', '\u212a', '\u0307', '\u030c', '\u0323', '\u0345');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit }), (text) => toLowercase(toLowercase(text)) === toLowercase(text)),
     );
   });

@@ -15,15 +15,15 @@ const exact = fc.record({
   exponent: fc.integer({ min: -20, max: 0 }),
 });
 
-test('a number is parsed as it was formatted', () => {
-  fc.assert(
+test('a number is parsed as it was formatted', async () => {
+  await fc.assert(
     fc.property(exact, (number) => isDeepStrictEqual(parseExact(formatExact(number)), { ...number })),
     seeded,
   );
 });
 
-test('the average of equal numbers is that number', () => {
-  fc.assert(
+test('the average of equal numbers is that number', async () => {
+  await fc.assert(
     fc.property(exact, fc.integer({ min: 1, max: 50 }), (number, count) => {
       const sum = Array.from({ length: count }, () => number).reduce((a, b) => addExact(a, b));
       return compareExactly(formatAverage(sum, count), formatExact(number)) === 0;

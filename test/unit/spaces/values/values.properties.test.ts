@@ -36,11 +36,11 @@ test.each<[declared: object, scalar: GraphQLScalarType, values: fc.Arbitrary<unk
   [{ type: 'uuid' }, GraphQLUUID, fc.uuid()],
   [{ type: 'decimal' }, decimalScalar, decimal],
   [{ type: 'datetime' }, dateTimeScalar, time],
-])('%j: a value is equal by every way in and out', (declared, scalar, values) => {
+])('%j: a value is equal by every way in and out', async (declared, scalar, values) => {
   const field = fieldWith(declared);
   const space = spaceWith({ name: 'value', ...declared });
   const scope = { order: orderBy(field), filterFingerprint: fingerprintFilter({}) };
-  fc.assert(
+  await fc.assert(
     fc.property(values, (value) => {
       const json = JSON.stringify(value);
       const literal = parseValueToStore(scalar.parseLiteral(parseLiteral(json)), field, 'input');

@@ -12,12 +12,12 @@ import { getShareOfDay, getShareOfFile } from '../../../../tools/gate/shares.js'
 const toDay = (daysAfter2027: number): string =>
   new Date(Date.UTC(2027, 0, 1 + daysAfter2027)).toISOString().slice(0, 10);
 
-test('each file is due exactly once in any three consecutive days', () => {
+test('each file is due exactly once in any three consecutive days', async () => {
   const property = fc.property(fc.string(), fc.nat(10_000), (file, first) => {
     const days = [first, first + 1, first + 2].map(toDay);
     expect(days.filter((day) => getShareOfDay(day) === getShareOfFile(file))).toHaveLength(1);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test('a new file and a changed statement count as changes, but comments and imports do not', () => {

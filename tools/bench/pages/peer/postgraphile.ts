@@ -36,7 +36,7 @@ export async function startPeer(
   const logPath = join(directory, 'peer.log');
   const command = {
     name,
-    program: programs.node,
+    program: process.execPath,
     args: [programs.script],
     cwd: directory,
     environment,

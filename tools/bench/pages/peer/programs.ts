@@ -1,8 +1,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
-import { homedir } from 'node:os';
-import { delimiter, dirname, join, resolve } from 'node:path';
+import { delimiter, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { OperatorError } from '../../../../src/base/errors.js';
 import { packageRoot } from '../../../../src/base/package-root.js';
@@ -12,7 +11,6 @@ import { installPeer } from '../../harness/peer-packages.js';
 export interface PeerPrograms {
   /** The folder of initdb, postgres and psql. */
   readonly postgresFolder: string;
-  readonly node: string;
   /** The server of the peer, beside its packages. */
   readonly script: string;
   /** One line for the report. */
@@ -21,22 +19,20 @@ export interface PeerPrograms {
 
 const run = promisify(execFile);
 const project = join(packageRoot, 'tools/bench/pages/peer/project');
-const minNodeVersion = 22;
 const versionTimeoutMs = 10_000;
 
-/** Finds PostgreSQL and Node, and installs the peer's packages once. Rejects with an OperatorError that says what to install. */
+/** Finds PostgreSQL, and installs the peer's packages once. Rejects with an OperatorError that says what to install. */
 export async function preparePeerPrograms(
   environment: NodeJS.ProcessEnv,
   output: Output,
 ): Promise<PeerPrograms> {
   const postgresFolder = await findPostgres(environment);
-  const node = await findNode(environment);
 
   const folder = await installPeer({ name: 'PostGraphile', project }, environment, output);
 
   const postgresVersion = await readVersion(join(postgresFolder, 'postgres'));
-  const versions = `Node ${await readVersion(node)}, PostgreSQL ${postgresVersion}`;
-  return { postgresFolder, node, script: join(folder, 'server.js'), versions };
+  const versions = `PostgreSQL ${postgresVersion}`;
+  return { postgresFolder, script: join(folder, 'server.js'), versions };
 }
 
 /** Resolves to the folder of initdb, postgres and psql. Rejects with an OperatorError that says what to install. */
@@ -50,23 +46,6 @@ export async function findPostgres({ POSTGRES_BIN, PATH = '' }: NodeJS.ProcessEn
   if (found !== undefined) return resolve(found);
   throw new OperatorError('PostgreSQL was not found', [
     'run "apt-get install postgresql", or set POSTGRES_BIN to the folder of initdb, postgres and psql',
-  ]);
-}
-
-async function findNode({ PEER_NODE, PATH = '' }: NodeJS.ProcessEnv): Promise<string> {
-  const folders = [
-    dirname(process.execPath),
-    ...PATH.split(delimiter),
-    ...(await listBinFolders(join(homedir(), '.nvm/versions/node'))),
-    ...(await listBinFolders('/opt')),
-  ];
-  const candidates = PEER_NODE ? [resolve(PEER_NODE)] : folders.map((folder) => resolve(folder, 'node'));
-  for (const candidate of candidates) {
-    const version = await readVersion(candidate).catch(() => '0');
-    if (Number.parseInt(version, 10) >= minNodeVersion) return candidate;
-  }
-  throw new OperatorError(`The peer needs Node ${minNodeVersion} or later`, [
-    `run "nvm install ${minNodeVersion}", or set PEER_NODE to the path of such a node binary`,
   ]);
 }
 
