@@ -39,8 +39,7 @@ async function install(project: string, folder: string, signal: AbortSignal): Pr
   const draft = await mkdtemp(`${folder}-`);
   try {
     await cp(project, draft, { recursive: true });
-    // npm can run on an older Node than the peer will.
-    const args = ['ci', '--legacy-peer-deps', '--ignore-scripts', '--no-engine-strict', '--no-audit'];
+    const args = ['ci', '--legacy-peer-deps', '--ignore-scripts', '--no-audit'];
     await run('npm', args, { cwd: draft, timeout: installTimeoutMs, signal });
     await rename(draft, folder);
   } catch (error) {
