@@ -13,13 +13,12 @@ const all = Array.from({ length: 500 }, (_, at) => ({
   text: `Review ${at + 1}`,
   author: { id: `${at + 1}` },
 }));
-const schema = buildSubgraphSchema({
-  typeDefs: parse(readFileSync('reviews.graphql', 'utf8')),
-  resolvers: {
-    Query: { reviews: () => all },
-    Employee: { reviews: ({ id }) => all.filter(({ author }) => author.id === id) },
-  },
-});
+const typeDefs = parse(readFileSync('reviews.graphql', 'utf8'));
+const resolvers = {
+  Query: { reviews: () => all },
+  Employee: { reviews: ({ id }) => all.filter(({ author }) => author.id === id) },
+};
+const schema = buildSubgraphSchema([{ typeDefs, resolvers }]);
 const reviews = await startStandaloneServer(new ApolloServer({ schema }), { listen });
 
 const gateway = new ApolloGateway({
