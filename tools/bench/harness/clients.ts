@@ -19,7 +19,7 @@ export const clients: readonly ClientProfile[] = [
   {
     name: 'Apollo Client 4',
     headers: { accept: 'application/graphql-response+json,application/json;q=0.9', ...fetchHeaders },
-    extensions: { clientLibrary: { name: '@apollo/client', version: '4.3.8' } },
+    extensions: { clientLibrary: { name: '@apollo/client', version: '4.3.12' } },
   },
   {
     name: 'urql 6',
