@@ -34,6 +34,12 @@ export const baselineName = 'mercurius+jit';
 /** As many as a busy front-end server has. For each shard, so that its batches are as large as without sharding. */
 const connectionsPerShard = 32;
 
+/**
+ * The flags of Node.js for each server in a comparison. A server is idle while the others are measured. After 8 s of that, V8 would
+ * discard its optimized code, and the next round would measure the compiler.
+ */
+export const comparisonFlags: readonly string[] = ['--no-memory-reducer'];
+
 interface Server {
   readonly name: string;
   /** Below `dist`. */
@@ -58,11 +64,12 @@ export interface TargetOptions {
   readonly releases: DisposeStack;
   /** A server is ready when it responds correctly to this request. Default: a read of an employee. */
   readonly probe?: CheckedRequest;
+  readonly nodeFlags?: readonly string[];
 }
 
 /** Starts all targets: separate processes that are connected to the same leader. */
 export const startTargets = (options: TargetOptions): Promise<readonly BenchTarget[]> =>
-  startServers(servers, {}, options);
+  startServers(servers, {}, { ...options, nodeFlags: comparisonFlags });
 
 export async function startGateway(
   options: TargetOptions,
@@ -76,7 +83,7 @@ export async function startGateway(
 async function startServers(
   wanted: typeof servers,
   environment: Readonly<Record<string, string>>,
-  { cluster, directory, releases, probe = workloads[0].requests[0] }: TargetOptions,
+  { cluster, directory, releases, probe = workloads[0].requests[0], nodeFlags = [] }: TargetOptions,
 ): Promise<readonly BenchTarget[]> {
   const leash = await findParentDeathWrapper();
   const ports = await findFreePorts(wanted.length);
@@ -87,7 +94,7 @@ async function startServers(
     const command = {
       name,
       program: process.execPath,
-      args: [join(packageRoot, 'dist', script), ...args],
+      args: [...nodeFlags, join(packageRoot, 'dist', script), ...args],
       cwd: directory,
       environment: { ...environmentFor(cluster), ...settings, ...environment, PORT: port },
       logPath: join(directory, `${name.replaceAll(' ', '-')}.log`),

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { packageRoot } from '../../../src/base/package-root.js';
 import type { PrivateCluster } from '../../testkit/private-cluster.js';
 import { BenchCluster, type ClusterOptions } from '../harness/bench-cluster.js';
-import { type TargetOptions, startGateway } from '../harness/bench-targets.js';
+import { type TargetOptions, comparisonFlags, startGateway } from '../harness/bench-targets.js';
 import type { TableReader } from './conditions.js';
 import { countTo, generateTables } from './dataset.js';
 import type { OrderSystem } from './rounds.js';
@@ -53,7 +53,7 @@ export async function startOrderGateway(
   options: TargetOptions,
   traffic: Pick<OrderSystem, 'requests' | 'ledger'>,
 ): Promise<OrderSystem> {
-  const { name, url, pid } = await startGateway(options);
+  const { name, url, pid } = await startGateway({ ...options, nodeFlags: comparisonFlags });
   const { nodes } = options.cluster;
   const leader = nodes.process(await nodes.waitForLeader());
   return { ...traffic, name, url, serverPid: pid, databasePid: leader.pid };

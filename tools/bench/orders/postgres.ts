@@ -6,7 +6,7 @@ import { startNode } from '../../../src/local/node-process.js';
 import { findParentDeathWrapper } from '../../../src/local/parent-death-signal.js';
 import { findFreePorts } from '../../testkit/free-ports.js';
 import type { ClusterOptions } from '../harness/bench-cluster.js';
-import { waitUntilCorrect } from '../harness/bench-targets.js';
+import { comparisonFlags, waitUntilCorrect } from '../harness/bench-targets.js';
 import { startPostgres } from '../harness/postgres.js';
 import { findPostgres } from '../pages/peer/programs.js';
 import { type Ledger, type TableReader, createLedger } from './conditions.js';
@@ -100,7 +100,7 @@ async function startServer(
   const command = {
     name: 'The peer',
     program: process.execPath,
-    args: [join(packageRoot, 'dist/tools/bench', script)],
+    args: [...comparisonFlags, join(packageRoot, 'dist/tools/bench', script)],
     cwd: directory,
     environment: {
       PATH: process.env['PATH'],

@@ -6,7 +6,7 @@ import { packageRoot } from '../../../src/base/package-root.js';
 import { writeOperations } from '../../testkit/private-config.js';
 import { Tokens } from '../../testkit/tokens.js';
 import { BenchCluster, type ClusterOptions } from '../harness/bench-cluster.js';
-import { type BenchTarget, startGateway } from '../harness/bench-targets.js';
+import { type BenchTarget, comparisonFlags, startGateway } from '../harness/bench-targets.js';
 import type { Output } from '../harness/compare.js';
 import { insertTables } from '../harness/insert-tables.js';
 import type { Table } from './dataset.js';
@@ -61,6 +61,9 @@ export async function startLoadedGateway(
     ANONYMOUS_PERMISSIONS: filmPermissions,
     JWT_ROLE_PERMISSIONS: `user=${filmPermissions},${trackerPermissions}`,
   };
-  const target = await startGateway({ cluster, directory, releases, probe }, settings);
+  const target = await startGateway(
+    { cluster, directory, releases, probe, nodeFlags: comparisonFlags },
+    settings,
+  );
   return { target, databasePids: cluster.leaderPids, tokens, settings };
 }

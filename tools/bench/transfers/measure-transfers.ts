@@ -5,6 +5,7 @@ import { BenchCluster, type ClusterOptions } from '../harness/bench-cluster.js';
 import {
   type BenchTarget,
   LoadError,
+  comparisonFlags,
   createTarget,
   gatewayName,
   startGateway,
@@ -115,9 +116,10 @@ async function startOwnBank({ tarantool, directory, releases }: ClusterOptions):
   await writeOperations(cluster.configPath, operations);
 
   const sum = 'return box.space.accounts:pairs():map(function(row) return row.balance end):sum()';
+  const gatewayOptions = { cluster, directory, releases, nodeFlags: comparisonFlags };
   return {
-    server: await startGateway({ cluster, directory, releases }),
-    secondUrl: (await startGateway({ cluster, directory, releases })).url,
+    server: await startGateway(gatewayOptions),
+    secondUrl: (await startGateway(gatewayOptions)).url,
     sumBalances: async () => Number(await cluster.evaluate(sum)),
   };
 }

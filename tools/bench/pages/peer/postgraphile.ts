@@ -4,7 +4,12 @@ import { startNode } from '../../../../src/local/node-process.js';
 import { findParentDeathWrapper } from '../../../../src/local/parent-death-signal.js';
 import { findFreePorts } from '../../../testkit/free-ports.js';
 import type { ClusterOptions } from '../../harness/bench-cluster.js';
-import { createTarget, startLoadProcess, waitUntilCorrect } from '../../harness/bench-targets.js';
+import {
+  comparisonFlags,
+  createTarget,
+  startLoadProcess,
+  waitUntilCorrect,
+} from '../../harness/bench-targets.js';
 import { peerQueries } from '../queries.js';
 import { probe } from '../requests.js';
 import { type PageServer, busyConnections } from '../rounds.js';
@@ -37,7 +42,7 @@ export async function startPeer(
   const command = {
     name,
     program: process.execPath,
-    args: [programs.script],
+    args: [...comparisonFlags, programs.script],
     cwd: directory,
     environment,
     logPath,
