@@ -48,3 +48,25 @@ test('an integer key has the shortest form, which is the only one that Tarantool
     }),
   );
 });
+
+const fits = (part: unknown) => Number.isInteger(part) && Number(part) >= 0 && Number(part) < 2 ** 31;
+
+test('a key of several integers is either refused, or has the shortest form', async () => {
+  const code = `
+    local ffi, integer_keys, key = require('ffi'), require('records.values.integer_keys'), ...
+    if not integer_keys.fits_parts(key) then return 'refused' end
+    local bytes = ffi.new('char[?]', integer_keys.MAX_BYTES)
+    local size = integer_keys.encode_parts(bytes, key)
+    return size <= integer_keys.MAX_BYTES and ffi.string(bytes, size) == require('msgpack').encode(key)`;
+  const part = fc.oneof(
+    { weight: 20, arbitrary: nearSizeLimits },
+    fc.nat(),
+    fc.constantFrom(-1, 0.5, '1', null),
+  );
+  await fc.assert(
+    fc.property(fc.array(part, { maxLength: 7 }), async (key) => {
+      const isEncoded = key.length <= 6 && key.every(fits);
+      expect(await lua(code, key)).toBe(isEncoded || 'refused');
+    }),
+  );
+});

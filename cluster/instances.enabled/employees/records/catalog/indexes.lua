@@ -281,11 +281,28 @@ local key_start = ffi.new('char[?]', integer_keys.MAX_BYTES)
 
 -- Like lookup() in memtx, but it can borrow the row.
 function indexes.peek(handle, key)
-    if not (indexes.CAN_BORROW and handle.type == 'TREE' and integer_keys.fits(key)) then
+    local can_borrow = indexes.CAN_BORROW and handle.type == 'TREE'
+    local key_size
+    if can_borrow and integer_keys.fits(key) then
+        key_size = integer_keys.encode(key_start, key)
+    elseif can_borrow and integer_keys.fits_parts(key) then
+        key_size = integer_keys.encode_parts(key_start, key)
+    else
         return indexes.lookup(handle, key)
     end
-    local key_end = key_start + integer_keys.encode(key_start, key)
-    return borrowed(ffi.C.box_index_get(handle.space_id, handle.id, key_start, key_end, next_tuple))
+    return borrowed(ffi.C.box_index_get(handle.space_id, handle.id, key_start, key_start + key_size, next_tuple))
+end
+
+--- Borrows the first row of a tree in memtx whose first part has a value, or returns nil. Only if integer_keys.fits(value).
+function indexes.peek_first(handle, value)
+    local key_end = key_start + integer_keys.encode(key_start, value)
+    return (borrowed(ffi.C.box_index_min(handle.space_id, handle.id, key_start, key_end, next_tuple)))
+end
+
+--- Like peek_first(), for the last such row.
+function indexes.peek_last(handle, value)
+    local key_end = key_start + integer_keys.encode(key_start, value)
+    return (borrowed(ffi.C.box_index_max(handle.space_id, handle.id, key_start, key_end, next_tuple)))
 end
 
 -- True if a space has a row with this value of its only key field. Unlike get(), it spares the finalizer of the row where it can.

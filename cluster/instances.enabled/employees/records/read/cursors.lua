@@ -38,9 +38,11 @@ local encoded_keys = {}
 
 -- Returns a pointer to the key of the next iterator in MessagePack, and its size. Returns nil if only `box` can encode the key.
 local function encode_key(key)
+    local bytes = key_buffer + open_count * integer_keys.MAX_BYTES
     if #key == 1 and integer_keys.fits(key[1]) then
-        local bytes = key_buffer + open_count * integer_keys.MAX_BYTES
         return bytes, integer_keys.encode(bytes, key[1])
+    elseif integer_keys.fits_parts(key) then
+        return bytes, integer_keys.encode_parts(bytes, key)
     elseif type(binary.pack(key)) ~= 'table' then
         return nil
     end
