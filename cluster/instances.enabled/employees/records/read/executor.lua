@@ -12,6 +12,7 @@ local collectors = require('records.read.collectors')
 local cursors = require('records.read.cursors')
 local filter = require('records.read.filter')
 local groups = require('records.read.groups')
+local leading_values = require('records.read.leading_values')
 local meters = require('records.read.meters')
 local orders = require('records.read.orders')
 local paths = require('records.read.paths')
@@ -34,7 +35,7 @@ local SINGLE_STEPS = 128
 -- No short read has the time to sort this many rows.
 local MAX_SHORT_SORT_ROWS = 50000
 
----@class Run The state of a plan that is being executed. It is also the Scan (read/ranges.lua) for its paths.
+---@class Run: Scan The state of a plan that is being executed. It is also the Scan (read/ranges.lua) for its paths.
 ---@field query Query
 ---@field value any The id of the current parent, if one plan serves the lists of many parents.
 ---@field parent_row table? A row that has only this id, in the field that refers to the parent, so that a filter can test the id.
@@ -358,7 +359,7 @@ function METHODS.candidates(run, plan)
         return orders.compare_keys(run.parts, key, end_key) >= 0
     end
 
-    local is_complete = sources.visit(plan.candidates, run, function(row)
+    local is_complete = sources.visit(leading_values.narrow(plan.candidates, run), run, function(row)
         if is_ruled_out_first(run, plan.filter, row) then
             return false
         elseif is_too_late(run, row) then
