@@ -2,6 +2,7 @@
 -- code, and in its commit.
 --
 -- Each read looks up the present tuple. A tuple never changes, so its conversion and its digest are computed only once.
+local cursors = require('records.read.cursors')
 local digests = require('records.values.digests')
 local ffi = require('ffi')
 local indexes = require('records.catalog.indexes')
@@ -29,14 +30,20 @@ local ADDRESS = ffi.typeof('uintptr_t')
 ---@type table<number, DigestedRow>
 local by_address = setmetatable({}, {__mode = 'v'})
 
+local function convert_tuple(space, tuple)
+    return space.is_sent_as_stored and tuple or wire.tuple(space, tuple)
+end
+
+---@param found any A tuple, which can be borrowed.
 ---@return DigestedRow
-local function digest_tuple(space, tuple)
-    local address = tonumber(ffi.cast(ADDRESS, ffi.cast(POINTER, tuple))) --[[@as number]]
+local function digest_tuple(space, found)
+    local address = tonumber(ffi.cast(ADDRESS, ffi.cast(POINTER, found))) --[[@as number]]
     local known = by_address[address]
     if known ~= nil and known.space == space then
         return known
     end
-    local row = space.is_sent_as_stored and tuple or wire.tuple(space, tuple)
+    local tuple = cursors.retain(found)
+    local row = convert_tuple(space, tuple)
     local digested = {tuple = tuple, space = space, row = row, digest = digests.of_row(row), bytes = tuple_fields.measure(tuple)}
     by_address[address] = digested
     return digested
@@ -45,8 +52,15 @@ end
 ---@return DigestedRow?
 local function find(space, id)
     local key = wire.parse_id(space, id)
-    local tuple = key and indexes.get(space.name, key)
+    local tuple = key and indexes.peek(box.space[space.name].index[0], key)
     return tuple and digest_tuple(space, tuple)
+end
+
+--- Returns a row of a space in memtx as the gateway gets it, or nil. Computes no digest.
+function digested_rows.find_row(space, id)
+    local key = wire.parse_id(space, id)
+    local tuple = key and indexes.get(space.name, key)
+    return tuple and convert_tuple(space, tuple)
 end
 
 --- True if a row of a space in memtx exists, and has this digest.
@@ -96,7 +110,7 @@ end
 
 --- Returns a row of a page as the gateway gets it, and keeps its digest for add_digests().
 ---@param query Query
----@param tuple any Must not be borrowed.
+---@param tuple any Can be borrowed.
 function digested_rows.convert(query, tuple)
     local digested = digest_tuple(query.space, tuple)
     table.insert(query.digested, digested)

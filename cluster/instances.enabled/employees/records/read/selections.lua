@@ -118,7 +118,7 @@ function selections.encode(query, row, meter, computed)
     elseif query.selection ~= nil then
         return encode_selected(space, query.selection, computed or row)
     elseif digested_rows.has_room(query) then
-        return digested_rows.convert(query, retain(row, meter)), bytes
+        return digested_rows.convert(query, row), bytes
     elseif not space.is_sent_as_stored then
         return wire.tuple(space, row), bytes
     end

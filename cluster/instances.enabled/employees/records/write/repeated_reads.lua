@@ -97,7 +97,8 @@ end
 
 -- Verifies the most common read without building a query. False means that only the query can tell.
 ---@param scope ReadScope
-local function is_unchanged_row(read, scope)
+---@param used UsedFields?
+local function is_unchanged_row(read, scope, used)
     if scope.engine ~= 'memtx' or not buckets.is_home() or not is_plain_row_read(read) then
         return false
     end
@@ -105,7 +106,13 @@ local function is_unchanged_row(read, scope)
     if space == nil or space.is_vinyl or space.has_rules or space.sharding_key ~= nil then
         return false
     end
-    return digested_rows.has_digest(space, read.request.ids[1], read.result)
+
+    local id = read.request.ids[1]
+    if read.result ~= PREDICTED and digested_rows.has_digest(space, id, read.result) then
+        return true
+    end
+    local row = used ~= nil and digested_rows.find_row(space, id)
+    return row and used_fields.are_unchanged(used, {row}, space.columns) or false
 end
 
 --- Repeats the reads that follow a number of steps. Returns nil if all results are the same, or the rejection of an impossible read.
@@ -122,7 +129,7 @@ function repeated_reads.new_verifier(reads, scope, uses)
     return function(step_count)
         while position <= #reads and (reads[position].step_count or 0) <= step_count do
             local read = reads[position]
-            if is_unchanged_row(read, scope) then
+            if is_unchanged_row(read, scope, uses[position]) then
                 scope.rows_left = scope.rows_left - 1
             else
                 local answer, rejection = repeated_reads.answer(read, scope)

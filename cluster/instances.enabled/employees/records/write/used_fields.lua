@@ -10,7 +10,9 @@ local used_fields = {}
 ---@field rows any[][] The values of these fields in each row that was read. A long string is given as {sha1 = its hash in Base64}.
 
 local function is_same(used, present)
-    if type(used) == 'table' and used.sha1 ~= nil then
+    if rawequal(used, present) then
+        return true
+    elseif type(used) == 'table' and used.sha1 ~= nil then
         return type(present) == 'string' and digest.base64_encode(digests.sha1(present)) == used.sha1
     end
     -- Unlike ==, this neither rounds a number that meets a 64-bit integer, nor tells NaN from itself.
