@@ -40,9 +40,9 @@ local function entry_of(space)
 end
 
 -- Converts to Lua numbers: Tarantool decodes integers above 10^14 as cdata.
-local function removed_ids(space)
+local function removed_ids(entry)
     local removed = {}
-    for i, id in ipairs((entry_of(space) or {})[3] or {}) do
+    for i, id in ipairs(entry and entry[3] or {}) do
         removed[i] = tonumber(id)
     end
     return removed
@@ -53,14 +53,14 @@ local function store_entry(space, name, removed)
 end
 
 -- Nil if the space has no sequence yet.
-local function sequence_name(space)
-    local found = entry_of(space)
-    return found and found[2] or ownership.sequence_of(space)
+local function sequence_name(space, entry)
+    entry = entry or entry_of(space)
+    return entry and entry[2] or ownership.sequence_of(space)
 end
 
 -- Raises a retryable error if there is no sequence yet: a new leader creates it within milliseconds.
-local function sequence_of(space)
-    local name = sequence_name(space)
+local function sequence_of(space, entry)
+    local name = sequence_name(space, entry)
     return name and box.sequence[name] or box.error(box.error.TRANSACTION_CONFLICT)
 end
 
@@ -155,6 +155,15 @@ local function next_in_bucket(space, bucket, given)
     return id
 end
 
+local function is_unused(space, id, removed)
+    for _, other in ipairs(removed) do
+        if other == id then
+            return false
+        end
+    end
+    return not indexes.lookup(box.space[space.name].index[0], id)
+end
+
 -- Returns an id for a new row, or nil if there is none. Skips those that clients have chosen, also in the set `given`, which
 -- has the ids of other rows of the same write. Must run in a transaction.
 function ids.next(space, bucket, given)
@@ -164,19 +173,13 @@ function ids.next(space, bucket, given)
     end
     -- The sequence writes to `_sequence_data`, and a yield aborts a transaction that has written to a system space.
     yield_points.disable()
-    local sequence, rows = sequence_of(space), box.space[space.name]
-    local removed, id = removed_ids(space), nil
-    local function is_free()
-        for _, other in ipairs(removed) do
-            if other == id then
-                return false
-            end
-        end
-        return not given[tonumber(id)] and not indexes.lookup(rows.index[0], id)
-    end
+    local entry = entry_of(space)
+    local sequence = sequence_of(space, entry)
+    local removed = removed_ids(entry)
+    local id
     for _ = 1, MAX_TRIES do
         id = sequence:next()
-        if is_free() then
+        if not given[tonumber(id)] and is_unused(space, id, removed) then
             return id
         end
     end
@@ -272,7 +275,7 @@ function ids.retire(space, list)
     end
     -- A yield aborts a transaction that has written to `_schema`.
     yield_points.disable()
-    for _, other in ipairs(removed_ids(space)) do
+    for _, other in ipairs(removed_ids(entry_of(space))) do
         if not has_reached(sequence, other) then
             table.insert(removed, other)
         end
