@@ -2,10 +2,11 @@ import { GraphQLID } from 'graphql';
 import { claimFirstOccurrence } from '../base/first-occurrence.js';
 import { BadInputError, parseEach } from '../base/errors.js';
 import { asObject } from '../base/json.js';
+import { memoize } from '../base/memoize.js';
 import { markAsCustomRow } from '../records/api/custom-rows.js';
 import { InvalidStoredValueError } from '../records/model/errors.js';
 import { parseSerialId, toIdPart } from '../records/model/ids.js';
-import { readOutputValue, Row, getRowClass } from '../records/model/row.js';
+import { isSentAsStored, readOutputValue, Row, getRowClass } from '../records/model/row.js';
 import type { Space, SpaceField } from '../records/model/space.js';
 import { toStored, hasType, toStoredFieldValue } from '../records/model/values.js';
 import type { Input } from '../records/query/inputs.js';
@@ -30,32 +31,55 @@ export const toPlainValue = (value: unknown): unknown =>
 
 /** Converts a row to a plain object. A stored value that does not fit its field throws only when its property is read. */
 export function toPlainRow(space: Space, row: Row, derived: readonly SpaceField[] = []): Input {
-  const fields = derived.length === 0 ? space.fields : [...space.fields, ...derived];
-  return copyPlainValues({ id: row.id }, row, fields);
+  const plain = { id: row.id };
+  setProperties(plain, row, listPlainProperties(space));
+  return addDerivedValues(plain, row, derived);
 }
 
-/** Sets these fields of a row in `plain`. Returns `plain`. */
-export function copyPlainValues(
+/** Sets these derived fields of a row in `plain`. Returns `plain`. */
+export function addDerivedValues(
   plain: Record<string, unknown>,
   row: Row,
-  fields: readonly SpaceField[],
+  derived: readonly SpaceField[],
 ): Input {
-  for (const field of fields) {
-    try {
-      plain[field.graphqlName] = readPlainValue(row, field);
-    } catch {
-      // The getter throws the same error again, but only if the operation uses this field.
-      Object.defineProperty(plain, field.graphqlName, {
-        configurable: true,
-        enumerable: true,
-        get: () => readPlainValue(row, field),
-      });
-    }
-  }
+  setProperties(plain, row, derived.map(toPlainProperty));
   return plain;
 }
 
-export function readPlainValue(row: Row, field: SpaceField): unknown {
+/** How a plain row has one field. */
+interface PlainProperty {
+  readonly name: string;
+  /** @throws InvalidStoredValueError or NodeLimitError */
+  readonly read: (row: Row) => unknown;
+}
+
+/** Lists a property for each stored field, at the index of that field. */
+export const listPlainProperties = memoize(({ fields }: Space) => fields.map(toPlainProperty));
+
+function toPlainProperty(field: SpaceField): PlainProperty {
+  const name = field.graphqlName;
+  const needsConversion = !isSentAsStored(field) || getFieldType(field).scalar === bigIntScalar;
+  if (needsConversion) return { name, read: (row) => readPlainValue(row, field) };
+
+  function read(row: Row): unknown {
+    const stored = Row.raw(row, field);
+    return typeof stored === 'string' || typeof stored === 'number' ? stored : readPlainValue(row, field);
+  }
+  return { name, read };
+}
+
+function setProperties(plain: Record<string, unknown>, row: Row, properties: readonly PlainProperty[]): void {
+  for (const { name, read } of properties) {
+    try {
+      plain[name] = read(row);
+    } catch {
+      // The getter throws the same error again, but only if the operation uses this field.
+      Object.defineProperty(plain, name, { configurable: true, enumerable: true, get: () => read(row) });
+    }
+  }
+}
+
+function readPlainValue(row: Row, field: SpaceField): unknown {
   const value = readOutputValue(row, field);
   // The database sends small values of a BigInt field as numbers, but a plain row always has them as strings.
   if (typeof value === 'number' && getFieldType(field).scalar === bigIntScalar) return String(value);

@@ -4,7 +4,7 @@ import type { Row } from '../../records/model/row.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
 import type { FieldUse } from '../../records/query/field-use.js';
 import type { Input } from '../../records/query/inputs.js';
-import { copyPlainValues, readPlainValue } from '../values.js';
+import { addDerivedValues, listPlainProperties } from '../values.js';
 
 /*
  * A plain row that reads each stored field only when the code does, so that its `FieldUse` knows which fields matter. The properties are
@@ -94,16 +94,11 @@ const printing = {
 /** Without a writable property, a sealed row would also count as frozen. */
 const printer: PropertyDescriptor = { value: printing[inspect.custom], configurable: true, writable: true };
 
-const listProperties = memoize(({ fields }: Space): readonly Property[] => {
+const listProperties = memoize((space: Space): readonly Property[] => {
   // A field with the name `id` replaces the id.
-  const properties = new Map([['id', createProperty('id', fields.length, (row) => row.id)]]);
-  for (const field of fields) {
-    const name = field.graphqlName;
-    properties.set(
-      name,
-      createProperty(name, field.index, (row) => readPlainValue(row, field)),
-    );
-  }
+  const properties = new Map([['id', createProperty('id', space.fields.length, (row) => row.id)]]);
+  for (const [position, { name, read }] of listPlainProperties(space).entries())
+    properties.set(name, createProperty(name, position, read));
   return [...properties.values()];
 });
 
@@ -120,5 +115,5 @@ export function toObservedPlainRow(
   for (const property of listProperties(space))
     Object.defineProperty(plain, property.name, createAccessor(property, source));
   Object.defineProperty(plain, inspect.custom, printer);
-  return copyPlainValues(plain, row, derived);
+  return addDerivedValues(plain, row, derived);
 }
