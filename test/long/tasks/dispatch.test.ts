@@ -79,6 +79,24 @@ async function expectContention(signature: string, name: string): Promise<void> 
   expect(await listOperations()).toContainEqual(expect.objectContaining({ signature, contention }));
 }
 
+const move = () => fetch(`${gateway.url}/routes/move`, { method: 'POST' });
+
+// Must come before the dispatch, whose slow operations can use up the log's lines for a second.
+test('the contention of a route shows in its log line, the metrics and the list of operations', async () => {
+  const responses = await Promise.all(Array.from({ length: 5 }, move));
+  expect(responses.map(({ status }) => status)).toEqual([200, 200, 200, 200, 200]);
+  await expectContention('route move', 'move');
+  expect(logLines).toContainEqual(
+    expect.objectContaining({
+      msg: 'Slow operation',
+      operation: 'move',
+      contendedSpace: 'couriers',
+      runs: 2,
+      turnWaitMs: expect.toSatisfy((ms: number) => ms >= 30),
+    }),
+  );
+});
+
 test('each order gets a courier of its own, in the first attempt of its task', alsoOnTarantool2, async () => {
   const reports: Promise<unknown>[] = [];
   function report(): void {
@@ -112,23 +130,6 @@ test('each order gets a courier of its own, in the first attempt of its task', a
       signature: 'task dispatch',
       rowsExamined: expect.toSatisfy((rows: number) => rows >= orderCount * courierIds.length),
       largestRead: expect.objectContaining({ space: 'couriers', filter: ['is_free eq'] }),
-    }),
-  );
-});
-
-const move = () => fetch(`${gateway.url}/routes/move`, { method: 'POST' });
-
-test('the contention of a route shows in its log line, the metrics and the list of operations', async () => {
-  const responses = await Promise.all(Array.from({ length: 5 }, move));
-  expect(responses.map(({ status }) => status)).toEqual([200, 200, 200, 200, 200]);
-  await expectContention('route move', 'move');
-  expect(logLines).toContainEqual(
-    expect.objectContaining({
-      msg: 'Slow operation',
-      operation: 'move',
-      contendedSpace: 'couriers',
-      runs: 2,
-      turnWaitMs: expect.toSatisfy((ms: number) => ms >= 30),
     }),
   );
 });
