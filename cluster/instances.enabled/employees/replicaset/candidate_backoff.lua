@@ -127,6 +127,12 @@ local function find_read_only_reason()
     return nil
 end
 
+local function end_exclusion()
+    log.info('This node could write again: it can be a candidate')
+    stand_again()
+    is_excluded = false
+end
+
 -- A leader is an orphan for a moment whenever its list of peers changes: it steps down only if that lasts.
 local function update_candidacy(reason, read_only_since)
     local is_lasting = fiber.clock() - read_only_since > box.cfg.election_timeout
@@ -136,9 +142,14 @@ local function update_candidacy(reason, read_only_since)
         is_excluded = true
         box.cfg({election_mode = 'voter'})
     elseif is_excluded and not must_exclude then
-        log.info('This node could write again: it can be a candidate')
-        stand_again()
-        is_excluded = false
+        end_exclusion()
+    end
+end
+
+-- Makes an excluded node a candidate if it could write by now, without waiting for the watcher.
+function candidate_backoff.stand_if_writable()
+    if is_excluded and find_read_only_reason() == nil then
+        end_exclusion()
     end
 end
 

@@ -13,6 +13,7 @@ local transfer_target = {}
 -- Called by the leader. An answer also shows that this node is not frozen.
 function transfer_target.can_take_over(request)
     handover.note(request)
+    candidate_backoff.stand_if_writable()
     local replica = members.replica_of(request.leader)
     local upstream = replica and replica.upstream
     return {

@@ -184,6 +184,20 @@ test('if the target exits when it should start its election, another node leads 
   await expectNothingLost(cluster(), load.ledger);
 });
 
+test(
+  'a target that has just become writable is a candidate once it answers',
+  needs('Tarantool 3'),
+  async () => {
+    const askOnceWritable = `
+    box.cfg({read_only = true})
+    while box.cfg.election_mode ~= 'voter' do require('fiber').sleep(0.001) end
+    box.cfg({read_only = false})
+    require('replicaset.transfer_target').can_take_over({leader = ..., term = box.info.election.term})
+    return box.cfg.election_mode`;
+    expect(await cluster().evaluate(target, askOnceWritable, leader)).toBe('candidate');
+  },
+);
+
 // Only Tarantool 3 keeps nodes as orphans.
 test(
   'an orphan is neither a transfer target nor elected until it has caught up',
