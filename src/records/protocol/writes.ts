@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { LRUCache } from 'lru-cache';
 import { z } from 'zod';
 import type { Reply } from '../../tarantool/reply.js';
 import type { Permissions } from '../model/permissions.js';
@@ -247,14 +246,11 @@ const hashPreset = (value: StoredValue): string =>
     .digest('base64')
     .slice(0, presetHashLength);
 
-/** Each write of a user has the hash of an issuer, of which there are only a few. */
-const issuerHashes = new LRUCache<string, string>({ max: 16, memoMethod: (issuer) => hashPreset(issuer) });
-
 function hashPresets(write: Write): readonly (readonly [claim: string, hash: string])[] {
   const presets = 'presets' in write ? write.presets : collectPresets(write.steps);
   const hashesByClaim = Array.from(presets, ([claim, value]) => [claim, hashPreset(value)] as const);
   // The issuer is compared like a preset. It is not a part of stored fingerprints.
-  if (write.issuer !== undefined) hashesByClaim.push(['$issuer', issuerHashes.memo(write.issuer)]);
+  if (write.issuer !== undefined) hashesByClaim.push(['$issuer', hashPreset(write.issuer)]);
   return hashesByClaim;
 }
 
