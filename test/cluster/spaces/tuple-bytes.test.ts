@@ -70,3 +70,19 @@ test('a key of several integers is either refused, or has the shortest form', as
     }),
   );
 });
+
+test('a borrowed row that gets a digest stays valid after its space has dropped it', async () => {
+  const code = `
+    local text, rows = ..., box.schema.space.create('borrowed_rows', {temporary = true})
+    local primary = rows:create_index('primary')
+    rows:insert({1, text})
+    collectgarbage()
+    local borrowed = require('records.catalog.indexes').peek(primary, 1)
+    local row = require('records.read.digested_rows').convert({space = {is_sent_as_stored = true}, digested = {}}, borrowed)
+    for id = 1, 10 do
+        rows:replace({id, text:upper()})
+        collectgarbage()
+    end
+    return require('records.values.tuple_fields').read(row, 2)`;
+  expect(await lua(code, 'kept')).toBe('kept');
+});
