@@ -17,6 +17,8 @@
 -- Both measures need a synchronous queue in which no transaction waits for room: synchronous_queue.lua. Tarantool would wake all those
 -- transactions and the question in one callback. The queue of the log (`wal.queue_max_size`) wakes one in each callback, which is safe.
 local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
+local fun = require('fun')
 local system_spaces = require('replicaset.system_spaces')
 
 local log_order = {}
@@ -28,6 +30,9 @@ local TRIGGER_NAME = 'replicaset.log_order'
 local known_reader_count = 0
 -- The id of the last transaction that may not wait before a statement on a system space.
 local unyielding_id
+-- By the id of a fiber: the replica id that Tarantool has chosen for the node whose registration waits there.
+---@type table<integer, integer>
+local waiting_replica_ids = {}
 
 --- True if a snapshot or a join has begun in this iteration of the event loop. False again after fiber.sleep(0). Needs Tarantool 3.
 ---@return boolean
@@ -56,18 +61,40 @@ local function wait_before_change_of_schema()
     unyielding_id = box.txn_id()
 end
 
+local function is_waiting(replica_id)
+    return fun.iter(waiting_replica_ids):any(function(_, id) return id == replica_id end)
+end
+
+-- Tarantool gives a new node the lowest free id, and expects no wait before the insertion. So several waiting registrations can have the
+-- same id. Only the last may use it: any earlier one would abort the others, and their nodes would exit.
+local function wait_before_change_of_members(previous, row)
+    if previous ~= nil or row == nil then
+        return wait_before_change_of_schema()
+    end
+    waiting_replica_ids[fiber.id()] = row[1]
+    fibers.finally(function() waiting_replica_ids[fiber.id()] = nil end, wait_before_change_of_schema)
+    if not is_waiting(row[1]) then
+        return
+    end
+    local id = row[1]
+    repeat
+        id = id + 1
+    until box.space._cluster:get(id) == nil and not is_waiting(id)
+    return row:update({{'=', 1, id}})
+end
+
 --- Keeps changes of the schema and of the members behind the read view of a join. Idempotent, and can be called before box.cfg().
 function log_order.guard_schema()
     if not LISTS_READ_VIEWS then
         return
     end
-    local function guard(space_id)
-        require('trigger').set(('box.space[%d].before_replace'):format(space_id), TRIGGER_NAME, wait_before_change_of_schema)
+    local function guard(space_id, handler)
+        require('trigger').set(('box.space[%d].before_replace'):format(space_id), TRIGGER_NAME, handler)
     end
     for space_id in pairs(system_spaces.OF_SCHEMA) do
-        guard(space_id)
+        guard(space_id, wait_before_change_of_schema)
     end
-    guard(system_spaces.CLUSTER)
+    guard(system_spaces.CLUSTER, wait_before_change_of_members)
 end
 
 -- Grows when a snapshot or a join begins, among other occasions.

@@ -159,6 +159,27 @@ test(
   },
 );
 
+test('nodes that are registered as a read view opens get different ids', needs('Tarantool 3'), async () => {
+  const leader = await cluster().waitForLeader();
+  // Like Tarantool at the end of a copy, each fiber takes the lowest free id.
+  const registerThree = `
+    local fiber = require('fiber')
+    local ids = {}
+    local function register()
+        local member = box.space._cluster:insert({#box.info.replication + 1, require('uuid').str()})
+        table.insert(ids, member.id)
+    end
+    box.space.employees:insert({1e10, 'Makes a snapshot necessary', 'Clerk', 1})
+    local fibers = {fiber.new(${unguardedSnapshot}), fiber.new(register), fiber.new(register), fiber.new(register)}
+    for _, each in ipairs(fibers) do each:set_joinable(true) end
+    for _, each in ipairs(fibers) do assert(each:join()) end
+    for _, id in ipairs(ids) do box.space._cluster:delete(id) end
+    table.sort(ids)
+    return ids`;
+
+  expect(await cluster().evaluate(leader, registerThree)).toEqual([4, 5, 6]);
+});
+
 test('a snapshot that snapshot.by.wal_size asks for has the rows of a program that cannot wait', async () => {
   const leader = await cluster().waitForLeader();
   // Each transaction takes a number from a sequence, after which it cannot yield. Many of them end in each callback.
