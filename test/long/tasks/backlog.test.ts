@@ -146,12 +146,30 @@ test('a backlog does not shorten the history of another space', async () => {
   expect((await command('history teams 1')).output).toContain('Blue');
 });
 
-test('the backlog of one row refuses no write', async () => {
+/** Lua: each of the next ten removals of a task takes a slice and more, and notes its transaction. */
+const slowDownRemovals = `
+  local clock, queue, transactions = require('clock'), require('records.tasks.queue'), {}
+  local remove = queue.remove
+  queue.remove = function(task)
+    local ends_at = clock.thread() + 0.011
+    repeat until clock.thread() > ends_at
+    table.insert(transactions, require('records.catalog.triggers').transaction_id())
+    if #transactions == 10 then queue.remove = remove end
+    return remove(task)
+  end
+  rawset(_G, 'removing_transactions', transactions)`;
+
+test('the backlog of one row refuses no write, and is shortened in short transactions', async () => {
   const gate = holdTasks();
+  await lua(slowDownRemovals);
   const update100Times = `for _ = 1, 100 do box.space.users:update(1, {{'+', 'score', 10}}) end`;
   for (let count = 0; count < 1.2 * maxBacklogRows; count += 100)
     await lua(`box.atomic(function() ${update100Times} end)`);
   await expect(addUser()).resolves.toBeDefined();
+  const transactions = await waitFor('ten tasks are removed', () =>
+    lua('return #removing_transactions == 10 and removing_transactions'),
+  );
+  expect(new Set(Object.values(transactions)).size).toBe(10);
   gate.resolve();
   await waitUntilIdle();
 });

@@ -12,6 +12,7 @@ local long_lanes = require('records.tasks.long_lanes')
 local losses = require('records.tasks.losses')
 local queue = require('records.tasks.queue')
 local recorder = require('records.changes.recorder')
+local slices = require('records.storage.slices')
 local storage = require('records.tasks.storage')
 local trusted_clock = require('replicaset.trusted_clock')
 local wire = require('records.values.wire')
@@ -252,19 +253,19 @@ local function report_dropped_task(subscription, task)
     losses.report(task.kind, task.lane, {code = 'CHANGES_MISSED', message = message})
 end
 
--- Removes superseded tasks of a lane until the kind has room.
+-- Removes superseded tasks of a lane until the kind has room, or the slice is over.
 ---@param subscription Subscription
-local function shorten_lane(subscription, lane)
+---@param slice Slice
+local function shorten_lane(subscription, lane, slice)
     local kind = subscription.kind
     local last_removed
-    for _ = 1, BATCH.entries do
+    repeat
         local task = queue.is_full(kind.name, kind) and long_lanes.find_superseded(kind.name, lane)
-        if not task then
-            break
+        if task then
+            queue.remove(task)
+            last_removed = task
         end
-        queue.remove(task)
-        last_removed = task
-    end
+    until not task or slice:is_over()
     if last_removed ~= nil then
         report_dropped_task(subscription, last_removed)
     end
@@ -288,7 +289,9 @@ end
 local function add_tasks(subscription, cursor, leaving_bucket)
     local kind = subscription.kind
     local long_lane
-    for _, entry in ipairs((log.read(subscription.space.name, cursor, BATCH))) do
+    local entries = log.read(subscription.space.name, cursor, BATCH)
+    local slice = slices.start()
+    for _, entry in ipairs(entries) do
         if is_gap(entry) then
             report_gap(subscription, entry)
         elseif needs_task(subscription, entry) then
@@ -296,7 +299,7 @@ local function add_tasks(subscription, cursor, leaving_bucket)
                 long_lane = find_lane_to_shorten(subscription, cursor)
             end
             if long_lane ~= nil then
-                shorten_lane(subscription, long_lane)
+                shorten_lane(subscription, long_lane, slice)
             end
             if queue.is_full(kind.name, kind) then
                 break
@@ -304,6 +307,10 @@ local function add_tasks(subscription, cursor, leaving_bucket)
             add_task(subscription, entry, leaving_bucket)
         end
         cursor = entry[NUMBER]
+        -- Under MVCC, each search in a lane visits all tasks that this transaction has removed from it.
+        if long_lane ~= nil and slice:is_over() then
+            break
+        end
     end
     return cursor
 end
