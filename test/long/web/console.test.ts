@@ -79,6 +79,7 @@ describe('when the leader is lost', needs('Chromium'), () => {
     await page.locator(`.drawing .node.unreachable[data-node=${before}]`).waitFor();
     expect(await page.locator('.changes li').allTextContents()).toEqual(
       expect.arrayContaining([
+        expect.stringContaining('found as leader'),
         expect.stringContaining(`${before} died`),
         expect.stringMatching(new RegExp(`${next} elected after \\d+(?:\\.\\d)? m?s`)),
       ]),

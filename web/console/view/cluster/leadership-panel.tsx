@@ -162,9 +162,11 @@ function LeaderFound({ change, before }: LeaderFoundProps) {
   // A planned change can come without a loss, and an election can know more than the loss before it.
   const cause = describeCause(change);
   const isCauseListed = before?.kind === 'LOST' && describeCause(before) === cause;
+  // The gateway does not know when the leader that it has found at its start was elected.
+  const election = previousLeader === null ? 'found as leader' : 'elected';
   return (
     <span>
-      <strong>{leader?.name ?? 'A leader'}</strong> {isElection ? 'elected' : describeLeaderRoute(via)}{' '}
+      <strong>{leader?.name ?? 'A leader'}</strong> {isElection ? election : describeLeaderRoute(via)}{' '}
       {followsGap && <span class="muted">after {formatTimeSpan(leaderlessMs)}</span>}
       {isElection && via !== null && <small class="cause">{describeLeaderRoute(via)}</small>}
       {cause !== null && !isCauseListed && (
