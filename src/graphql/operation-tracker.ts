@@ -90,12 +90,14 @@ export class OperationTracker implements ObservedOperation, StoreObserver, Conte
 
   reportConflict(conflict: ObservedConflict): void {
     this.contention ??= new ContentionTally();
+    this.contention.lastCodeName = conflict.name;
     if (conflict.outcome === 'repeated') this.contention.addConflict(conflict.space);
     for (const observer of this.#observers) observer.conflicted?.(this, conflict);
   }
 
-  reportTurnWait(space: string, durationMs: number): void {
+  reportTurnWait(space: string, durationMs: number, name?: string): void {
     this.contention ??= new ContentionTally();
+    if (name !== undefined) this.contention.lastCodeName = name;
     this.contention.addTurnWait(space, durationMs);
   }
 

@@ -5,6 +5,8 @@ export class ContentionTally {
   turnWaitMs = 0;
   /** The space of the last conflict or wait. Null if there was none. */
   lastSpace: string | null = null;
+  /** The custom code of a request that has last met contention. The request itself has the name that its client chose. */
+  lastCodeName: string | null = null;
 
   addConflict(space: string): void {
     this.conflictsBySpace.set(space, (this.conflictsBySpace.get(space) ?? 0) + 1);
@@ -20,6 +22,11 @@ export class ContentionTally {
   describe(): object {
     if (this.lastSpace === null) return {};
     const conflicts = [...this.conflictsBySpace.values()].reduce((sum, count) => sum + count, 0);
-    return { contendedSpace: this.lastSpace, turnWaitMs: Math.round(this.turnWaitMs), runs: conflicts + 1 };
+    return {
+      ...(this.lastCodeName !== null && { customOperation: this.lastCodeName }),
+      contendedSpace: this.lastSpace,
+      turnWaitMs: Math.round(this.turnWaitMs),
+      runs: conflicts + 1,
+    };
   }
 }

@@ -139,5 +139,6 @@ export interface ObservedConflict {
 /** Hears what other writes cost the custom code of one operation. */
 export interface ContentionObserver {
   reportConflict(conflict: ObservedConflict): void;
-  reportTurnWait(space: string, durationMs: number): void;
+  /** `name` is that of the custom code, and absent for the wait of a generated mutation. */
+  reportTurnWait(space: string, durationMs: number, name?: string): void;
 }

@@ -172,9 +172,9 @@ class SerializableCall<T> {
   }
 
   noteWait(durationMs: number): void {
-    const { clock, observer } = this.#options;
+    const { clock, name, observer } = this.#options;
     this.#run.resumedAt = clock.now();
-    observer.reportTurnWait(this.#contendedSpace, durationMs);
+    observer.reportTurnWait(this.#contendedSpace, durationMs, name);
   }
 
   async #runUntilCommitted(): Promise<T> {
@@ -265,12 +265,12 @@ class SerializableCall<T> {
 
   #send(finished: FinishedRun<T>, turn: LeaderTurn | undefined): Promise<T> {
     if (turn === undefined) return finished.commit();
-    const { clock, observer } = this.#options;
+    const { clock, name, observer } = this.#options;
     const sentAt = clock.now();
     return finished.commit(turn).catch((error: unknown) => {
       // The leader delays this refusal until the gateway has its turn there.
       if (error instanceof ReadsChangedError)
-        observer.reportTurnWait(error.read.space.name, clock.now() - sentAt);
+        observer.reportTurnWait(error.read.space.name, clock.now() - sentAt, name);
       throw error;
     });
   }

@@ -19,7 +19,12 @@ function observe({ level = 'info', slowMs = 1_000 } = {}) {
   /** Records an operation with this duration and these errors. */
   function run(
     text: string,
-    { durationMs = 1, queuedMs = 0, codes = [] as readonly string[] } = {},
+    {
+      durationMs = 1,
+      queuedMs = 0,
+      codes = [] as readonly string[],
+      work = (_tracker: OperationTracker) => {},
+    } = {},
   ): OperationTracker {
     const tracker = new OperationTracker({
       requestId: 'request-7',
@@ -32,6 +37,7 @@ function observe({ level = 'info', slowMs = 1_000 } = {}) {
     tracker.text = text;
     tracker.definition = getOperationAST(parse(text)) ?? null;
     tracker.admit();
+    work(tracker);
     now += durationMs;
     tracker.endWith(codes);
     return tracker;
@@ -61,6 +67,14 @@ describe('the log of operations', () => {
     tracker.reportConflict({ name: 'sell', space: 'shops', outcome: 'repeated' });
     tracker.reportConflict({ name: 'sell', space: 'shops', outcome: 'failed' });
     expect(lines.map((line) => JSON.stringify(line))).toEqual([expect.stringMatching(/"sell".*"shops"/)]);
+  });
+
+  test('names the custom code that has made a slow operation wait', () => {
+    const { run, lines } = observe();
+    run(rise, { durationMs: 1_200, work: (tracker) => tracker.reportTurnWait('shops', 1_100, 'sell') });
+    expect(lines).toMatchObject([
+      { operation: 'Rise', customOperation: 'sell', contendedSpace: 'shops', turnWaitMs: 1_100, runs: 1 },
+    ]);
   });
 
   test('has name and hash of an operation that the service failed, and no personal data', () => {
