@@ -30,8 +30,10 @@ export class RecentClaims {
     const byRead = this.#claims.get(operation) ?? new Map<string, RecentClaim>();
     this.#claims.set(operation, byRead);
     for (const [key, claim] of claims) {
+      // A refused call changes nothing, but the next call probably does.
+      if (!isExclusive(claim)) continue;
       byRead.delete(key);
-      if (isExclusive(claim)) byRead.set(key, { claim, guessesLeft: guessesPerClaim });
+      byRead.set(key, { claim, guessesLeft: guessesPerClaim });
     }
     for (const oldestKey of byRead.keys()) {
       if (byRead.size <= maxReadsPerOperation) break;

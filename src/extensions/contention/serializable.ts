@@ -292,8 +292,12 @@ class SerializableCall<T> {
     const ownTurn = this.#turn.current;
     const claims = [...listClaims(run, (key) => turns.has(key))];
     const held = claims.filter(([key]) => this.#turn.covers(key));
-    const isWrongGuess = ownTurn?.isGuess === true && !held.some(([, claim]) => isExclusive(claim));
-    if (isWrongGuess) turns.dismissGuess(ownTurn);
+    if (ownTurn?.isGuess === true) {
+      const wasRight = held.some(([, claim]) => isExclusive(claim));
+      // Slow code cannot afford a series of needless turns.
+      if (!wasRight && run.durationMs > maxQuickRunMs) turns.dismissGuess(ownTurn);
+      else turns.noteGuess(ownTurn, wasRight);
+    }
 
     const committer = { ownTurn, isPipelined };
     const contended = claims.filter(([key, claim]) => turns.wouldInvalidate(key, claim, committer));

@@ -4,6 +4,8 @@ import { RecentClaims } from './recent-claims.js';
 
 /** The number of pipelined turns that run together on one read. One refused commit makes all their calls run again. */
 const maxPipelinedTurns = 32;
+/** A refused call changes nothing, so single wrong guesses are usual. This many in a row mean that the writes have ended, as in a sell-out. */
+const maxWrongGuesses = 8;
 
 /** A lock on some reads, held or still waited for. */
 export interface Turn {
@@ -31,7 +33,16 @@ interface ReadQueue {
   /** In the order of their tickets. */
   readonly waiting: Turn[];
   readonly fastLane: FastLane;
+  /** Since the last right guess. */
+  wrongGuessCount: number;
 }
+
+const createReadQueue = (): ReadQueue => ({
+  running: new Set(),
+  waiting: [],
+  fastLane: new FastLane(),
+  wrongGuessCount: 0,
+});
 
 /** Returns the ticket of a call that overtakes: it is below all others, but keeps the order among such calls. */
 export const toOvertakingTicket = (ticket: number): number => ticket + Number.MIN_SAFE_INTEGER;
@@ -110,7 +121,7 @@ export class TurnQueue {
   enqueue(turn: Turn, previous?: Turn): void {
     if (previous !== undefined) this.#remove(previous);
     for (const key of turn.claims.keys()) {
-      const queue = this.#queues.get(key) ?? { running: new Set(), waiting: [], fastLane: new FastLane() };
+      const queue = this.#queues.get(key) ?? createReadQueue();
       this.#queues.set(key, queue);
       const position = queue.waiting.findLastIndex(({ ticket }) => ticket < turn.ticket) + 1;
       queue.waiting.splice(position, 0, turn);
@@ -125,6 +136,16 @@ export class TurnQueue {
   end(turn: Turn): void {
     this.#remove(turn);
     this.#beginSuccessors(turn);
+  }
+
+  /** Notes whether the run of a guessed turn has needed that turn. */
+  noteGuess(turn: Turn, wasRight: boolean): void {
+    for (const key of turn.claims.keys()) {
+      const queue = this.#queues.get(key);
+      if (queue === undefined) continue;
+      queue.wrongGuessCount = wasRight ? 0 : queue.wrongGuessCount + 1;
+      if (queue.wrongGuessCount >= maxWrongGuesses) this.dismissGuess(turn);
+    }
   }
 
   /** Ends a turn whose guess was wrong, and lets the calls that wait because of the same guess go on without a turn. */

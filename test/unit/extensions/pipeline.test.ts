@@ -60,8 +60,8 @@ async function readRow(log: ReadLog): Promise<Row> {
   return row;
 }
 
-/** Resolves to the number of its runs. `pauseMs` stands for a call to another service. */
-async function deposit(name: string, pauseMs = 0): Promise<number> {
+/** Resolves to the number of its runs. `pauseMs` stands for a call to another service. A call with the amount 0 is refused, and changes nothing. */
+async function deposit(name: string, pauseMs = 0, amount = 1): Promise<number> {
   let runs = 0;
   async function run(log: ReadLog) {
     const row = await readRow(log);
@@ -74,12 +74,17 @@ async function deposit(name: string, pauseMs = 0): Promise<number> {
     if (pauseMs > 0) await sleep(pauseMs);
     function applyIfUnchanged(): boolean {
       if (balance !== seen) return false;
-      balance += 1;
+      balance += amount;
       return true;
     }
+    const predict = () => [{ key: toRowKey(space, 1), values: new Map([[field, seen + amount]]) }];
     return {
-      toClaim: () => ({ space: space.name, uses: use.fields, changes: new Set([field.index]) }),
-      predict: () => [{ key: toRowKey(space, 1), values: new Map([[field, seen + 1]]) }],
+      toClaim: () => ({
+        space: space.name,
+        uses: use.fields,
+        changes: new Set(amount === 0 ? [] : [field.index]),
+      }),
+      predict: amount === 0 ? undefined : predict,
       async commit(turn?: LeaderTurn) {
         lastLeaderTurn = turn;
         if (!(await askLeader(applyIfUnchanged))) throw new ReadsChangedError(read);
@@ -147,6 +152,38 @@ test('calls that have not waited for long still let the leader order the gateway
   await vi.runAllTimersAsync();
   expect(contention.pipeline.admits('deposit')).toBe(true);
   expect(lastLeaderTurn?.claims.size).toBe(1);
+});
+
+test('after a refused call, the next call still lets the leader order the gateways', async () => {
+  void depositOften()
+    .then(() => Promise.all([deposit('deposit'), deposit('deposit', 0, 0)]))
+    .then(() => deposit('deposit'));
+  await vi.runAllTimersAsync();
+  expect(balance).toBe(1_002);
+  expect(lastLeaderTurn?.claims.size).toBe(1);
+});
+
+/** Every fourth of 40 calls is refused. */
+async function depositWithRefusals(first: number): Promise<void> {
+  for (let count = first; count < first + 40; count++) await deposit('deposit', 1, count % 4 === 0 ? 0 : 1);
+}
+
+test('single refused calls do not dissolve the queue of a hot row', async () => {
+  for (let client = 0; client < 20; client++) void depositWithRefusals(client);
+  await vi.runAllTimersAsync();
+  expect(balance).toBe(600);
+  expect(runCount).toBeLessThan(850);
+});
+
+test('after a sell-out, calls soon stop waiting for each other', async () => {
+  void depositOften(1);
+  await vi.runAllTimersAsync();
+
+  const startedAt = clock.now();
+  const refusing = Promise.all(Array.from({ length: 100 }, () => deposit('deposit', 1, 0)));
+  const ending = refusing.then(() => clock.now());
+  await vi.runAllTimersAsync();
+  expect((await ending) - startedAt).toBeLessThan(12 * turnMs);
 });
 
 test('beside another writer, pipelining ends before it wastes many runs', async () => {
