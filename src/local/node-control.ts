@@ -68,8 +68,9 @@ export class NodeControl implements LocalNodeControl {
     const hadEffect = await waitForState(node, expectedState);
     if (!hadEffect) return { refusal: `${signal} had no effect on ${name}` };
 
-    // The launcher already prints the exit of a killed node.
-    if (action !== 'kill') this.#print(`Sent ${signal} to ${name} (process ${node.pid})`);
+    // The launcher prints the end of a killed node at its exit event, which can come after the kernel has reported that end.
+    if (action === 'kill') await node.exited;
+    else this.#print(`Sent ${signal} to ${name} (process ${node.pid})`);
     return 'done';
   }
 }
