@@ -25,10 +25,10 @@ images:
   # Where your registry has what deploy/Dockerfile makes.
   - name: employee-gateway
     newName: registry.example.com/employee-gateway
-    newTag: 0.11.0
+    newTag: 0.12.0
   - name: employee-node
     newName: registry.example.com/employee-node
-    newTag: 0.11.0
+    newTag: 0.12.0
   - name: employee-tools
     newName: registry.example.com/employee-tools
-    newTag: 0.11.0
+    newTag: 0.12.0

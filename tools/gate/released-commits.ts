@@ -8,4 +8,5 @@ export const releasedCommits = {
   '0.8.0': '6db896c',
   '0.9.0': '53f79d4',
   '0.10.0': 'f9dfb77',
+  '0.11.0': 'c7812b5',
 };

@@ -29,7 +29,7 @@ end
 -- transactions, and ends the process if one of them fails, as when a node that has just joined is slow to confirm it.
 local function configure_vshard_before_joins()
     if not box.info.ro then
-        require('internal.config.applier.sharding').apply(require('config'))
+        require('internal.config.applier.sharding').stage_2.apply(require('config'))
     end
 end
 
