@@ -43,7 +43,7 @@ ENTRYPOINT ["node", "dist/bundled/employee-gateway.js"]
 CMD ["serve"]
 
 # The commands of an operator, with the Tarantool of the nodes: `backup` and `restore` load the data.
-FROM tarantool/tarantool:3.8.0 AS tools
+FROM tarantool/tarantool:3.10.0 AS tools
 ENV NODE_ENV=production \
   CLUSTER_CONFIG=/etc/employees/config.yaml
 COPY --from=package /usr/local/bin/node /usr/local/bin/node
@@ -61,7 +61,7 @@ ENTRYPOINT ["employee-gateway"]
 CMD ["--help"]
 
 # A node of the replica set: the same application for each, which one it is comes from TT_INSTANCE_NAME.
-FROM tarantool/tarantool:3.8.0 AS node
+FROM tarantool/tarantool:3.10.0 AS node
 WORKDIR /opt/tarantool/employees
 COPY --from=package /package/cluster/instances.enabled/employees ./
 COPY --from=package /source/migrations ./migrations

@@ -191,6 +191,16 @@ require_proxy_files() (
   done
 )
 
+# Fails if one of the given hosts could not run this package. A host that has got the package would restart its services with it.
+require_versions() (
+  for host in "$@"; do
+    status=0
+    problem=$(on "$host" sh -s $(list_units "$host" employee-) <"$files/require-versions.sh" 2>&1) || status=$?
+    # If ssh itself fails, its status is 255, and the next step reports that.
+    [ "$status" -ne 1 ] || fail "Nothing was changed on any host. $host: $problem"
+  done
+)
+
 install_host() {
   echo "Installing $1"
   copy_project "$1" /opt/employees
@@ -311,6 +321,7 @@ install() {
     fi
   done
   hosts=${named_hosts:-$(list_hosts employee-)}
+  require_versions $hosts
   require_proxy_files $hosts
   admit_nodes "$founders" $hosts
   for host in $hosts; do install_host "$host"; done
@@ -326,6 +337,7 @@ install() {
 }
 
 release() {
+  require_versions $(list_hosts employee-)
   require_proxy_files $(list_hosts employee-proxy)
   plan
   admit_nodes new-nodes $(list_hosts employee-)

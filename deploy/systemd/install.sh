@@ -12,23 +12,7 @@ fail() {
   exit 1
 }
 
-require_node_js() {
-  /usr/bin/node -e 'process.exit(Number.parseInt(process.versions.node, 10) >= 26 ? 0 : 1)' 2>/dev/null ||
-    fail 'Install Node.js 26 or later as /usr/bin/node'
-}
-
-# True if $1, the first line of `tarantool --version`, names a version that is safe in a failover.
-is_safe_tarantool() {
-  case $1 in
-    *' '3.[0124].* | *' '3.3.[0-4]-* | *' '3.5.[01]-* | *' '3.6.[0-2]-*) return 1 ;;
-    Tarantool*' '3.*) return 0 ;;
-    *) return 1 ;;
-  esac
-}
-
-require_tarantool() {
-  is_safe_tarantool "$(/usr/bin/tarantool --version 2>/dev/null | head -n 1)" ||
-    fail 'Install Tarantool 3 as /usr/bin/tarantool: 3.7 or later, or at least the patch 3.3.5, 3.5.2 or 3.6.3'
+create_tarantool_user() {
   id tarantool >/dev/null 2>&1 || useradd --system --user-group --no-create-home --shell /usr/sbin/nologin tarantool
 }
 
@@ -81,8 +65,8 @@ control() {
   fail "systemctl $* $name has failed, or has taken 120 s"
 }
 
-require_node_js
-case $* in *employee-node@* | *employee-archive*) require_tarantool ;; esac
+sh "$files/require-versions.sh" "$@"
+case $* in *employee-node@* | *employee-archive*) create_tarantool_user ;; esac
 install_project
 for unit in "$@"; do
   case $unit in

@@ -5,11 +5,12 @@ import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { OperatorError } from '../base/errors.js';
 import { explainOpenFileLimit } from '../base/open-files.js';
+import { isBelowMinTarantool, upgradeTarantoolAdvice } from '../config/options/versions.js';
 
 /** A Tarantool executable on this machine. */
 export interface TarantoolBinary {
   readonly path: string;
-  /** The version number, such as `3.3.0`. */
+  /** The version number, such as `3.10.0`. */
   readonly version: string;
   /**
    * - `tarantool3` reads config.yaml and elects a leader itself. It is meant for production.
@@ -20,9 +21,11 @@ export interface TarantoolBinary {
 
 const versionTimeoutMs = 5_000;
 
+const downloadAdvice = 'Tarantool 3: https://www.tarantool.io/en/download/';
+
 const waysToInstall = [
   'Debian or Ubuntu: apt-get install tarantool (2.6, for development)',
-  'Tarantool 3: https://www.tarantool.io/en/download/',
+  downloadAdvice,
   'if it is installed: set TARANTOOL to the path of the binary',
 ];
 
@@ -80,7 +83,14 @@ async function inspectBinary(path: string, source: string): Promise<TarantoolBin
   const { version, major, minor } = parsed;
   const isTooOld = major < 2 || (major === 2 && minor < 6);
   if (isTooOld) throw createNotFoundError(`${source}, which is version ${version}; 2.6 or later is needed`);
-  return { path, version, engine: major === 2 ? 'tarantool2' : 'tarantool3' };
+  if (major === 2) return { path, version, engine: 'tarantool2' };
+
+  if (isBelowMinTarantool(version))
+    throw new OperatorError(`${source}, which is version ${version}`, [
+      upgradeTarantoolAdvice,
+      downloadAdvice,
+    ]);
+  return { path, version, engine: 'tarantool3' };
 }
 
 /** Resolves to what a program prints for `--version`, or to null if the program fails. */

@@ -23,12 +23,11 @@ const probeExpressions = {
 };
 
 /**
- * True if this Tarantool needs vshard just to validate a config.yaml. From version 3.8, that is the case if any instance
+ * True if this Tarantool needs vshard just to validate a config.yaml. For version 3, that is the case if any instance
  * has or inherits a `sharding` section, even without `sharding.roles`.
  */
-export function validatesWithVshard({ version }: TarantoolBinary, configText: string): boolean {
-  const isOlderVersion = version.localeCompare('3.8', 'en', { numeric: true }) < 0;
-  if (isOlderVersion) return false;
+export function validatesWithVshard({ engine }: TarantoolBinary, configText: string): boolean {
+  if (engine === 'tarantool2') return false;
 
   const config = asObject(parseTarantoolYaml(configText).value);
   const instances = findReplicaSets(config).flatMap((replicaSet) => replicaSet.instances);

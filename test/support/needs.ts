@@ -11,7 +11,7 @@ import { canBootSystemd } from './hosts/cgroups.js';
 import { canCreateHosts } from './hosts/hosts.js';
 import { hasIPv6 } from './hosts/ipv6.js';
 import { hasGitHistory } from './older-versions.js';
-import { findTestTarantool } from './tarantool.js';
+import { findOlderTarantool, findTestTarantool } from './tarantool.js';
 
 const tarantool = await findTestTarantool();
 const chromium = await findChromium();
@@ -28,7 +28,7 @@ export const isTarantoolAtLeast = (version: string): boolean =>
 const probes: Record<Need, () => boolean> = {
   'Tarantool 2': () => !isTarantoolAtLeast('3'),
   'Tarantool 3': () => isTarantoolAtLeast('3'),
-  'Tarantool 3.7': () => isTarantoolAtLeast('3.7'),
+  'a second Tarantool 3': () => findOlderTarantool() !== null,
   vshard: () => usesVshard(tarantool),
   Chromium: () => chromium !== null,
   Firefox: () => firefox !== null,

@@ -6,7 +6,7 @@ type VersionNeed = 'Tarantool 2' | 'Tarantool 3';
 
 /** What the gate cannot supply, or leaves out on purpose. It expects tests to be skipped for lack of these. */
 export const optionalNeeds = [
-  'Tarantool 3.7',
+  'a second Tarantool 3',
   'vshard',
   'SeaweedFS',
   'PostgreSQL',
@@ -27,6 +27,7 @@ export const remedies: ReadonlyMap<string, string> = new Map<Need, string>([
   ['Firefox', 'Install firefox-esr, or set FIREFOX to the path of a Firefox.'],
   ['Tarantool 2', 'Set TARANTOOL to the path of that version.'],
   ['Tarantool 3', 'Set TARANTOOL to the path of that version.'],
+  ['a second Tarantool 3', 'Put Tarantool 3.8.0 on the PATH as tarantool3-old.'],
   ['the Git history', 'Use a clone with its whole history.'],
   ['vshard', 'Install that module where Tarantool 3 finds it.'],
   ['SeaweedFS', 'Put its program weed on the PATH.'],

@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
 import { getDefaultClusterConfigPath, packageRoot } from '../../base/package-root.js';
+import { minTarantoolVersion } from '../../config/options/versions.js';
 import { hasVersionAtLeast } from '../../select-only/session.js';
 import type { AdoptionFindings } from './config-text.js';
 import type { SurveyedSpace } from './survey.js';
@@ -38,13 +39,8 @@ function listPreparationSteps(
   spaces: readonly SurveyedSpace[],
 ): readonly StepLines[] {
   const steps: StepLines[] = [];
-  // 3.3 is the oldest version that works. The message names 3.7, because a cluster that must be upgraded anyway
-  // should get the recommended version.
-  if (nodes.some((node) => !hasVersionAtLeast(node, '3.3'))) {
-    steps.push([
-      'Upgrade to Tarantool 3.7 or later (docs/operations.md has older versions that work), configured by a config.yaml.',
-    ]);
-  }
+  if (nodes.some((node) => !hasVersionAtLeast(node, minTarantoolVersion)))
+    steps.push([`Upgrade to Tarantool ${minTarantoolVersion} or later, configured by a config.yaml.`]);
 
   if (nodes.some(({ storage }) => storage?.isOutdated)) {
     steps.push([

@@ -1,6 +1,10 @@
 import { findExposedNodeHost } from '../../config/access-mode.js';
 import { joinItemNames } from '../../config/instances.js';
-import { findSafeUpgrade, firstSafeReleases } from '../../config/options/versions.js';
+import {
+  isBelowMinTarantool,
+  minTarantoolVersion,
+  upgradeTarantoolAdvice,
+} from '../../config/options/versions.js';
 import { computeQuorum } from '../../replicaset/leadership.js';
 import { explainUnlistedMembers, getMembership } from '../../replicaset/members.js';
 import type { PrivilegeGrant } from '../../tarantool/node-diagnosis.js';
@@ -45,7 +49,7 @@ export const clusterChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
     run: checkReplication,
   },
   version: {
-    rule: `All nodes run the same version of Tarantool: at least ${firstSafeReleases.join(', ')} in its series, or 3.7.`,
+    rule: `All nodes run the same version of Tarantool: ${minTarantoolVersion} or later.`,
     run: checkNodeVersions,
   },
   fibers: {
@@ -228,9 +232,8 @@ export function checkVersion(version: string, exposedHost?: string): CheckVerdic
     );
   }
 
-  const upgrade = findSafeUpgrade(version);
-  if (upgrade === undefined) return ok(`Tarantool ${version}`);
-  return error(`Tarantool ${version} has defects in elections`, `upgrade to ${upgrade}, or to 3.7 or later`);
+  if (!isBelowMinTarantool(version)) return ok(`Tarantool ${version}`);
+  return error(`Tarantool ${version} is too old for this package`, upgradeTarantoolAdvice);
 }
 
 function checkFibers(facts: ClusterFacts): CheckVerdict | readonly CheckVerdict[] {

@@ -99,13 +99,13 @@ async function planCompose({
   const serviceNotes = hasOtherNodes
     ? [`Edit deploy/compose/compose.yaml: it needs a service and a volume for each of ${nodes}`]
     : [];
-  const images = await planImages(existingDockerfile);
+  const imageFiles = await planImages(existingDockerfile);
   const services = await readShippedFile('deploy/compose/compose.yaml');
   const proxyConfig = await readShippedFile('deploy/compose/haproxy.cfg');
   return {
     configPath: 'deploy/config.yaml',
-    files: [...images.files, services, restrictProxy(proxyConfig, exposure)],
-    notes: [...images.notes, ...serviceNotes, ...describeExposure(exposure), foundingNote],
+    files: [...imageFiles, services, restrictProxy(proxyConfig, exposure)],
+    notes: [...serviceNotes, ...describeExposure(exposure), foundingNote],
     nextStep:
       'docker compose --env-file deploy/compose/passwords.env -f deploy/compose/compose.yaml up --build',
   };
@@ -122,7 +122,7 @@ async function planKubernetes({ config, choices, existingDockerfile }: PlatformI
   config.renameNodes((index) => `instance-${index}`);
   config.advertise((node) => `${node}.nodes`);
 
-  const images = await planImages(existingDockerfile);
+  const imageFiles = await planImages(existingDockerfile);
   const shippedFiles = await Promise.all(kubernetesFiles.map((name) => readShippedFile(`deploy/${name}`)));
   const replicas = `  replicas: ${config.listNodeNames().length}`;
   const files = shippedFiles.map(({ path, text }) => ({
@@ -131,16 +131,16 @@ async function planKubernetes({ config, choices, existingDockerfile }: PlatformI
   }));
   return {
     configPath: 'deploy/kubernetes/config.yaml',
-    files: [...images.files, ...files],
-    notes: [...images.notes, foundingNote],
+    files: [...imageFiles, ...files],
+    notes: [foundingNote],
     nextStep:
       'push the images, name them in deploy/kubernetes/kustomization.yaml, and run kubectl apply -k deploy/kubernetes',
   };
 }
 
-async function planImages(existing: ExistingDockerfile): Promise<Pick<Deployment, 'files' | 'notes'>> {
-  const { file, notes } = keepTarantoolImage(await readShippedFile(dockerfilePath), existing);
-  return { files: [file, await readShippedFile(`${dockerfilePath}.dockerignore`)], notes };
+async function planImages(existing: ExistingDockerfile): Promise<readonly GeneratedFile[]> {
+  const dockerfile = keepTarantoolImage(await readShippedFile(dockerfilePath), existing);
+  return [dockerfile, await readShippedFile(`${dockerfilePath}.dockerignore`)];
 }
 
 function assertNoHosts({ nodes, gateways, proxies, certificate, archive }: HostChoices): void {

@@ -9,6 +9,8 @@ import { packageRoot } from '../../base/package-root.js';
 export interface GeneratedFile {
   readonly path: string;
   readonly text: string;
+  /** True if the text has all edits of the user, and so can replace the edited file. */
+  readonly includesEdits?: boolean;
 }
 
 /**
@@ -77,7 +79,7 @@ export class ProjectFiles {
     const newPath = `${file.path}.new`;
     const current = await this.read(file.path);
     const isEdited = current !== null && current !== file.text && computeChecksum(current) !== lastChecksum;
-    if (!isEdited) {
+    if (!isEdited || file.includesEdits === true) {
       await rm(join(this.#folder, newPath), { force: true });
       return this.write(file);
     }

@@ -4,6 +4,7 @@ import { ConfigError } from '../../base/errors.js';
 import { findExposedNodeHost } from '../../config/access-mode.js';
 import { type ClusterDefinition, parseClusterConfig, readConfigText } from '../../config/cluster-config.js';
 import { assertSafeOptions } from '../../config/options/unsafe-options.js';
+import { minTarantoolVersion, upgradeTarantoolAdvice } from '../../config/options/versions.js';
 import { findNearestProject } from '../../config/project-config.js';
 import { readProjectName } from '../../config/project-name.js';
 import {
@@ -18,7 +19,7 @@ import type { HostChoices } from './hosts.js';
 import { assertPortablePasswords, assertSecretPasswords, completePasswords } from './passwords.js';
 import { type Deployment, deploymentPlanners } from './platforms.js';
 import { generatedConfigMark, ProductionConfig } from './production-config.js';
-import { type GeneratedFile, ProjectFiles, readShippedFile } from './project-files.js';
+import { computeChecksum, type GeneratedFile, ProjectFiles, readShippedFile } from './project-files.js';
 import { parseState, type Platform, type SetupState, statePath } from './state.js';
 import { dockerfilePath } from './tarantool-images.js';
 
@@ -91,9 +92,18 @@ export async function planSetup(cwd: string, choices: SetupChoices): Promise<Set
     deployment,
     declarationHash,
     lacksAuthentication,
-    ...proxy,
+    exposures: proxy.exposures,
+    warnings: [...proxy.warnings, ...warnOfRequiredVersions(deployment, previous)],
     ...files,
   };
+}
+
+/** `setup` cannot see the hosts of systemd, so it warns once, when an upgrade of the package has changed what they need. */
+function warnOfRequiredVersions({ files }: Deployment, previous: SetupState | null): readonly string[] {
+  const script = files.find(({ path }) => path === 'deploy/systemd/require-versions.sh');
+  if (script === undefined || !hasRunFor('systemd', previous)) return [];
+  if (previous?.checksums[script.path] === computeChecksum(script.text)) return [];
+  return [`If a host has a Tarantool before ${minTarantoolVersion}, ${upgradeTarantoolAdvice}`];
 }
 
 function hasRunFor(platform: Platform, previous: SetupState | null): boolean {

@@ -9,6 +9,7 @@ const copiedFiles = [
   'single-server.sh',
   'find-secrets.sh',
   'install.sh',
+  'require-versions.sh',
   'rsync-filter',
   'employee-node@.service',
   'employee-gateway.service',

@@ -25,14 +25,15 @@ export function findRequiredUpgrade(
 }
 
 /**
- * The first release of each Tarantool series in which a new leader does not become writable too early (gh-12333).
- * No release of 3.4 has that fix; all releases from 3.7 on have it. deploy/systemd/install.sh has the same list.
+ * The oldest Tarantool 3 that may run the Lua application. Earlier releases can lose rows in a snapshot or a join, and have other private
+ * modules. replicaset/tarantool_versions.lua and deploy/systemd/require-versions.sh have the same version.
  */
-export const firstSafeReleases = ['3.3.5', '3.5.2', '3.6.3'];
+export const minTarantoolVersion = '3.8.3';
 
-/** Returns the nearest release that is safe in a failover; undefined if `version` is safe. */
-export const findSafeUpgrade = (version: string): string | undefined =>
-  findRequiredUpgrade(version, firstSafeReleases);
+export const isBelowMinTarantool = (version: string): boolean =>
+  compareVersions(version, minTarantoolVersion) < 0;
+
+export const upgradeTarantoolAdvice = `upgrade Tarantool to ${minTarantoolVersion} or later first, and then the package: docs/upgrading.md`;
 
 /** Captures the operands and the operator of a comparison such as `3.3.5>=3.2.0`. */
 const comparisonPattern = /([\d.]+)([<>]=?|[=!]=)([\d.]+)/g;

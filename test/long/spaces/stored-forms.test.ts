@@ -7,15 +7,14 @@ import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { callsTo, existing, fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
-import { isTarantoolAtLeast, needs } from '../../support/needs.js';
+import { needs } from '../../support/needs.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* Values that Tarantool's indexes hash or sort in their own way, read through the role and without it. The rows are in stored-forms.lua. */
 
 const { engine } = await findTestTarantool();
 const hasTimes = engine === 'tarantool3';
-const hasLongDecimals = isTarantoolAtLeast('3.5');
-const canVinylFind1969 = hasTimes && !isTarantoolAtLeast('3.7');
+const hasLongDecimals = engine === 'tarantool3';
 
 /** The i-th value of each type. */
 const forms = [
@@ -185,7 +184,7 @@ describe.each([
     });
   });
 
-  test.each(['memtxEvents', 'ownEvents', 'olderEvents', ...(canVinylFind1969 ? ['vinylEvents'] : [])])(
+  test.each(['memtxEvents', 'ownEvents', 'olderEvents'])(
     'the last second of 1969 is in its place in %s',
     needs('Tarantool 3'),
     (list) =>
@@ -209,7 +208,7 @@ describe.each([
     }),
   );
 
-  test('a vinyl index that Tarantool cannot search is refused', needs('Tarantool 3.7'), async () => {
+  test('a vinyl index that Tarantool cannot search is refused', needs('Tarantool 3'), async () => {
     await expect(pageOf(gateway(), 'vinylEvents(orderBy: { field: AT })')).rejects.toThrow(
       /last second of 1969/,
     );
@@ -275,8 +274,7 @@ test('the owner finds a time that the gateway has written', needs('Tarantool 3')
 });
 
 test('a time that vinyl could not find again is not written', needs('Tarantool 3'), async () => {
-  const outcome = canVinylFind1969 ? 'applied' : 'BAD_USER_INPUT';
-  expect(await codeOf('addDatetimeDay(input: { at: "1969-12-31T23:59:59.5Z" })')).toBe(outcome);
+  expect(await codeOf('addDatetimeDay(input: { at: "1969-12-31T23:59:59.5Z" })')).toBe('BAD_USER_INPUT');
 });
 
 test('check names a hash index that cannot be served', async () => {

@@ -6,13 +6,13 @@ const nodes = (options: string) =>
 const global = `sharding: { bucket_count: 30 }\n${nodes('')}`;
 
 test.each([
-  ['3.8.0', global, true],
-  ['3.10.1', nodes('sharding: { weight: 2 },'), true],
-  ['3.8.0', nodes(''), false],
-  ['3.7.1', global, false],
-])(
-  'Tarantool needs vshard for `sharding` without roles since 3.8: %s, case %#',
-  (version, text, expected) => {
-    expect(validatesWithVshard({ engine: 'tarantool3', version, path: 'tarantool' }, text)).toBe(expected);
+  ['tarantool3', global, true],
+  ['tarantool3', nodes('sharding: { weight: 2 },'), true],
+  ['tarantool3', nodes(''), false],
+  ['tarantool2', global, false],
+] as const)(
+  'only Tarantool 3 needs vshard for `sharding` without roles: %s, case %#',
+  (engine, text, expected) => {
+    expect(validatesWithVshard({ engine, version: '', path: 'tarantool' }, text)).toBe(expected);
   },
 );

@@ -42,7 +42,7 @@ const statusOf = (name: string, changes: Partial<NodeStatus>): NodeStatus => ({
   instanceUuid: name,
   protocol: protocolVersion,
   bootId: name,
-  version: '3.3.5-0-g5fc82b85d6',
+  version: '3.10.0-0-g8e94636f7c',
   packageVersion: '0.5.0',
   declaration,
   uptimeSeconds: 60,
@@ -380,7 +380,7 @@ describe('the checks of the cluster', () => {
     ],
     [
       'two versions',
-      { [third]: { status: { version: '3.5.2-0-gabc' } } },
+      { [third]: { status: { version: '3.8.3-0-gabc' } } },
       /^version: warning: Tarantool 3\.3\.5 on instance001, instance002, 3\.5\.2 on instance003: finish/,
     ],
     [
@@ -396,9 +396,9 @@ describe('the checks of the cluster', () => {
     [
       'a missing privilege',
       {
-        [first]: { diagnosis: { rights: diagnosis.rights.filter(({ name }) => name !== 'records.count') } },
+        [first]: { diagnosis: { rights: diagnosis.rights.filter(({ name }) => name !== 'records.pages') } },
       },
-      /^rights: error: gateway cannot call records\.count on instance001: add them to the privileges/,
+      /^rights: error: gateway cannot call records\.pages on instance001: add them to the privileges/,
     ],
     [
       'excess privileges',
@@ -506,16 +506,14 @@ describe('the checks of the cluster', () => {
   });
 
   test.each([
-    ['3.0.2 3.2.4 3.3.4', '3.3.5'],
-    ['3.4.0 3.4.2 3.5.0 3.5.1', '3.5.2'],
-    ['3.6.0 3.6.2', '3.6.3'],
-    ['3.3.5 3.3.10 3.5.2 3.6.3 3.6.10 3.7.0 3.8.0 3.10.0 4.0.0', null],
-  ])('advise for Tarantool %s the upgrade to %s', (versions, needed) => {
+    ['3.3.5 3.7.2 3.8.0 3.8.2', true],
+    ['3.8.3 3.8.10 3.9.0 3.10.0 4.0.0', false],
+  ])('refuse Tarantool %s as too old: %s', (versions, isTooOld) => {
     for (const version of versions.split(' ')) {
       const same = { status: { version: `${version}-0-gabc` } };
-      const problem = `version: error: Tarantool ${version} has defects in elections: upgrade to ${needed}, or to 3.7 or later`;
+      const problem = `version: error: Tarantool ${version} is too old for this package: upgrade Tarantool to 3.8.3 or later first, and then the package: docs/upgrading.md`;
       expect(problemsOf(facts({ [first]: same, [second]: same, [third]: same }))).toEqual(
-        needed === null ? [] : [problem],
+        isTooOld ? [problem] : [],
       );
     }
   });
@@ -523,7 +521,7 @@ describe('the checks of the cluster', () => {
   test('warn about the target of an upgrade that has begun', () => {
     expect(problemsOf(facts({ [third]: { status: { version: '3.6.2-0-gabc' } } }))).toEqual([
       expect.stringContaining('finish the upgrade'),
-      expect.stringContaining('Tarantool 3.6.2 has defects'),
+      expect.stringContaining('Tarantool 3.6.2 is too old'),
     ]);
   });
 

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '../../../../src/base/package-root.js';
-import { findSafeUpgrade } from '../../../../src/config/options/versions.js';
+import { isBelowMinTarantool, upgradeTarantoolAdvice } from '../../../../src/config/options/versions.js';
 import { createProject, threeHosts } from './project.js';
 
 test.for([
@@ -23,20 +23,49 @@ test('the node of a single server listens on loopback, and can keep a default pa
   expect((await project.setUp()).problems).toEqual([]);
 });
 
-test.for(['3.3.4', '3.4', '2.11.5-ubuntu'])('setup refuses the image of Tarantool %s', async (tag) => {
+test.for(['3.8.2', '3.7', '2.11.5-ubuntu'])('setup refuses the image of Tarantool %s', async (tag) => {
   const project = await createProject();
   await project.setUp({ platform: 'compose' });
-  await project.edit('deploy/Dockerfile', /3\.8\.0/g, tag);
-  await expect(project.setUp()).rejects.toThrow(`tarantool:${tag} is unsafe in a failover`);
+  await project.edit('deploy/Dockerfile', /3\.10\.0(?= AS tools)/, tag);
+  await expect(project.setUp()).rejects.toThrow(`has the image tarantool/tarantool:${tag}`);
 });
 
-test('install.sh refuses the same versions as check', async () => {
-  const installer = await readFile(join(packageRoot, 'deploy/systemd/install.sh'), 'utf8');
-  const [definition] = /^is_safe_tarantool\(\) \{.*?^\}/ms.exec(installer) ?? [];
-  const versions = '2.6.0 3.0.2 3.2.9 3.3.4 3.3.5 3.3.10 3.4.9 3.5.1 3.5.2 3.6.2 3.6.3 3.7.0 3.10.0'.split(
-    ' ',
-  );
-  const script = `${definition}; for v; do is_safe_tarantool "Tarantool $v-0-gabc" && echo "$v"; done`;
-  const { stdout } = spawnSync('sh', ['-c', script, 'sh', ...versions], { encoding: 'utf8' });
-  expect(stdout.trim().split('\n')).toEqual(versions.filter((version) => !findSafeUpgrade(version)));
+test('setup for systemd says once that Tarantool comes first, after an upgrade of the package', async () => {
+  const project = await createProject();
+  expect((await project.setUp(threeHosts)).warnings).toEqual([]);
+  await project.edit('deploy/setup.json', /(?<=require-versions.sh": ")\w+/, 'former');
+  expect((await project.setUp()).warnings).toEqual([expect.stringContaining(upgradeTarantoolAdvice)]);
+  expect((await project.setUp()).warnings).toEqual([]);
+});
+
+/** Runs require-versions.sh with programs that print these versions. Resolves to its complaint. */
+async function checkHost(versions: { nodeJs: string; tarantool: string }, unit: string): Promise<string> {
+  const script = await readFile(join(packageRoot, 'deploy/systemd/require-versions.sh'), 'utf8');
+  const input = script
+    .replace('/usr/bin/node --version', `echo v${versions.nodeJs}`)
+    .replace('/usr/bin/tarantool --version', `echo Tarantool ${versions.tarantool}-0-gabc`);
+  const { status, stderr } = spawnSync('sh', ['-s', unit], { input, encoding: 'utf8' });
+  expect(status).toBe(stderr === '' ? 0 : 1);
+  return stderr;
+}
+
+test.for(['2.6.0', '3.3.5', '3.8.0', '3.8.2', '3.8.3', '3.8.10', '3.9.0', '3.10.0', '4.0.0'])(
+  'the hosts of nodes and of the archive judge Tarantool %s as check does',
+  async (tarantool) => {
+    const versions = { nodeJs: process.versions.node, tarantool };
+    for (const unit of ['employee-node@a', 'employee-archive'])
+      expect((await checkHost(versions, unit)).includes('first')).toBe(isBelowMinTarantool(tarantool));
+    expect(await checkHost(versions, 'employee-gateway')).toBe('');
+  },
+);
+
+test.for([
+  ['24.20.0', true],
+  ['26.2.0', true],
+  ['26.14.9', true],
+  ['26.15.0', false],
+  ['28.0.0', false],
+] as const)('a host refuses Node.js %s: %s', async ([nodeJs, isRefused]) => {
+  const complaint = await checkHost({ nodeJs, tarantool: '3.10.0' }, 'employee-gateway');
+  expect(complaint.includes('Install Node.js 26.15 or later')).toBe(isRefused);
 });

@@ -22,18 +22,8 @@ local EARLIER = {high = make_bound(-1, 255)}
 local MISPLACED = {low = make_bound(-1, 256), high = make_bound(-1, LAST_NANOSECOND)}
 local LATER = {low = make_bound(0, 0), high = make_bound(LAST_SECOND, LAST_NANOSECOND)}
 
-local function is_tarantool_before(major, minor)
-    local running_major, running_minor = require('tarantool').version:match('^(%d+)%.(%d+)')
-    if tonumber(running_major) ~= major then
-        return tonumber(running_major) < major
-    end
-    return tonumber(running_minor) < minor
-end
-
--- From 3.7 on, vinyl searches its pages without hints. It misses misplaced rows, and GE or GT with such a key crashes
--- the node.
-local CAN_VINYL_FIND_MISPLACED = is_tarantool_before(3, 7)
-local UNSEARCHABLE = 'Tarantool 3.7 and later cannot search a vinyl index with a time in the last second of 1969'
+-- Vinyl searches its pages without hints. It misses misplaced rows, and GE or GT with such a key crashes the node.
+local UNSEARCHABLE = 'Tarantool cannot search a vinyl index with a time in the last second of 1969'
 
 local function is_misplaced(value)
     return datetime.is_datetime(value) and value >= MISPLACED.low.value and value <= MISPLACED.high.value
@@ -56,24 +46,19 @@ function time_hints.has_misplaced_row(index)
     return last ~= nil and is_misplaced(last[index.handle.parts[1].fieldno])
 end
 
--- True if the index may be searched for a misplaced time. Vinyl is searched only if it can find such rows, and has some.
-local function can_seek_misplaced(index)
-    return not index.is_vinyl or (CAN_VINYL_FIND_MISPLACED and time_hints.has_misplaced_row(index))
-end
-
 -- Returns the spans in which an index with hints must be read, as ascending ranges (read/paths.lua).
 function time_hints.spans_of(index)
-    return can_seek_misplaced(index) and {EARLIER, MISPLACED, LATER} or {EARLIER, LATER}
+    return index.is_vinyl and {EARLIER, LATER} or {EARLIER, MISPLACED, LATER}
 end
 
 -- False if an index with hints must not be searched for this time.
 function time_hints.can_seek(index, time)
-    return not is_misplaced(time) or can_seek_misplaced(index)
+    return not is_misplaced(time) or not index.is_vinyl
 end
 
 -- False if check_scan() accepts every scan of a space.
 function time_hints.can_refuse_scans(space)
-    return space.is_vinyl and not CAN_VINYL_FIND_MISPLACED
+    return space.is_vinyl
 end
 
 -- Returns {index -> its first field} for the indexes of a space that cannot be searched once they have a misplaced time.

@@ -1,4 +1,4 @@
--- Counts and skips rows without reading them. From Tarantool 3.3 on, a tree index of memtx knows the rank of a key: the number of
+-- Counts and skips rows without reading them. On Tarantool 3, a tree index of memtx knows the rank of a key: the number of
 -- rows before it. If the matches of a filter are exactly some ranges of an index, their number is a difference of ranks.
 --
 --   path  the parts of an `index` to read (read/paths.lua): each of its `prefixes` has values for the first `length` columns, and

@@ -30,7 +30,7 @@ local function count_few(index, prefix, meter)
     return count
 end
 
---- True if sizes.count() can count a path. From Tarantool 3.3 on, a tree of memtx counts a prefix in logarithmic time.
+--- True if sizes.count() can count a path. On Tarantool 3, a tree of memtx counts a prefix in logarithmic time.
 --- In an existing space, a count or an offset scans if its filter has a range on a string or a `number`, or on an index that begins with
 --- a time.
 ---@param path Path
