@@ -1,4 +1,3 @@
-import type { WritingCode } from '../admin/checks/changed-defaults.js';
 import { clusterChecks } from '../admin/checks/cluster-checks.js';
 import {
   type ClusterFacts,
@@ -30,7 +29,6 @@ import { shardingChecks } from '../admin/checks/sharding-checks.js';
 import { storageChecks } from '../admin/checks/storage-checks.js';
 import { gatherTaskFacts, taskChecks } from '../admin/checks/task-checks.js';
 import { timingChecks } from '../admin/checks/timing-checks.js';
-import { upgradeChecks } from '../admin/checks/upgrade-check.js';
 import { systemClock } from '../base/clock.js';
 import { OperatorError } from '../base/errors.js';
 import { formatQuantity } from '../base/quantities.js';
@@ -41,6 +39,7 @@ import type { LocateMessage } from '../config/message-locations.js';
 import { warnOfMixedWrites } from '../config/sharding.js';
 import { loadProject } from '../extensions/load.js';
 import { findStaleTypesWarnings } from '../extensions/space-types.js';
+import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { checkPlugins } from '../graphql/plugins.js';
 import { findOtherProjectWarnings } from '../local/locks.js';
 import type { CommandArguments } from './command-arguments.js';
@@ -101,7 +100,10 @@ async function readSettingsFacts(args: CommandArguments) {
   return { ...settingsFacts, operations, routes, tasks, unsafeTasks, hasPublicRoutes };
 }
 
-async function checkRunningNodes(configuration: Configuration & WritingCode, depth: ComparisonDepth) {
+async function checkRunningNodes(
+  configuration: Configuration & { readonly tasks: readonly TaskKind[] },
+  depth: ComparisonDepth,
+) {
   const [warning] = await findOtherProjectWarnings(configuration.cluster);
   if (warning !== undefined) throw new OperatorError('These nodes cannot be checked', [warning]);
 
@@ -111,7 +113,6 @@ async function checkRunningNodes(configuration: Configuration & WritingCode, dep
     ...checkEachReplicaSet(facts),
     ...(await checkRows(facts, depth)),
     ...checkWholeCluster(facts),
-    ...runChecks(upgradeChecks, { ...configuration, ...facts }),
     ...runChecks(taskChecks, taskFacts),
   ];
   const statuses = listReachableNodes(facts).map(({ status }) => status);

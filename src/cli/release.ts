@@ -3,7 +3,6 @@ import { extendForSpaces } from '../admin/waits.js';
 import { runInSlices } from '../base/slices.js';
 import type { CheckVerdict } from '../admin/checks/findings.js';
 import { checkOptions } from '../admin/checks/option-checks.js';
-import type { WritingCode } from '../admin/checks/changed-defaults.js';
 import { omitRuleAndOptionWarnings } from '../admin/checks/remaining-warnings.js';
 import type { NodeSteps } from '../admin/node-steps.js';
 import { findSchemaBreaks } from '../admin/release/breaks.js';
@@ -12,7 +11,6 @@ import { reportPlanProgress } from '../admin/release/leader-progress.js';
 import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
 import { locatePlanMessages, planRelease, type ReleasePlan } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';
-import { assertGatewaysFitProject } from '../admin/release/required-versions.js';
 import { findRulesWithoutIssuer, issuerRuleAdvice } from '../auth/issuer-rules.js';
 import { OperatorError } from '../base/errors.js';
 import { showReportedProgress, type Terminal } from '../base/terminal.js';
@@ -26,7 +24,7 @@ import { findStaleTypesWarnings } from '../extensions/space-types.js';
 import { assembleGatewaySchema } from '../graphql/build-schema.js';
 import { checkPlugins } from '../graphql/plugins.js';
 import { summarizeRuleMistakes } from '../records/model/rule-mistakes.js';
-import { listCurrentStatuses } from '../replicaset/view.js';
+import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { listAllNodes } from '../shards/observed-shards.js';
 import { warnOfReturningKinds } from '../tasks/admin/followers.js';
 import { type OperatorSession, runAsOperator } from './cluster-command.js';
@@ -39,7 +37,8 @@ import { readMessageLocator } from './problem-locations.js';
 /* The plan of a release lists the steps, the warnings, and the obstacles that prevent the release. */
 
 /** The result of loading the project's custom operations and plugins. */
-interface ProjectReport extends WritingCode {
+interface ProjectReport {
+  readonly tasks: readonly TaskKind[];
   readonly warnings: readonly string[];
   /** What the gateways would refuse, if they have the settings of this command. */
   readonly obstacles: readonly string[];
@@ -198,10 +197,6 @@ function runWithPrintedPlan(
     const project = await readOrReport(() => inspectProject(connection.configuration));
     if (project === null) return exitCodes.invalidUsage;
 
-    const { operations, routes, tasks } = project;
-    const statuses = listCurrentStatuses(listAllNodes(nodes.shards));
-    assertGatewaysFitProject({ ...connection.configuration, operations, routes, tasks }, statuses);
-
     const planning = planRelease(nodes, cluster, { testsAllConstraints: args.has('--all-constraints') });
     const planOfLeaders = await showProgressIfSlow(planning, { terminal, nodes });
     if (args.has('--positions')) {
@@ -255,7 +250,7 @@ async function inspectProject(configuration: Configuration): Promise<ProjectRepo
   const obstacles = findRulesWithoutIssuer(cluster.spaces, settings).map(
     (text) => `${text}; ${issuerRuleAdvice}`,
   );
-  return { warnings, obstacles, operations, routes, tasks, hasOperations, codeDigest };
+  return { warnings, obstacles, tasks, hasOperations, codeDigest };
 }
 
 /** Returns the plan with the obstacles and warnings that only this command can find, not the leaders. */

@@ -27,7 +27,7 @@ import { defaultIdempotencyTtl } from './role-keys.js';
 import { type Instance, findDuplicateNames, findReplicaSets } from './instances.js';
 import { type NodeDefinition, defineNode, findDuplicateAddresses } from './node-definition.js';
 import { checkOptionTypes } from './option-types.js';
-import { type DefaultedOption, defaultOptions, listDefaultedOptions } from './options/default-options.js';
+import { defaultOptions } from './options/default-options.js';
 import { type DoubtfulOption, findDoubtfulOptions, warnOfOption } from './options/doubtful-options.js';
 import { findUnsafeOptions, type UnsafeOption } from './options/unsafe-options.js';
 import { type ConfigMap, asText, fillTemplate, hasTemplate, valueAt } from './scopes.js';
@@ -61,8 +61,6 @@ export interface ClusterContent {
   };
   /** The default isolation level of custom mutations; undefined if config.yaml sets no level. */
   readonly isolation?: Isolation | undefined;
-  /** The default for tasks and routes; undefined if config.yaml lacks `read_own_writes`. */
-  readonly readOwnWrites?: boolean | undefined;
   /** The lowest `rebuild_min_rows` of the nodes; undefined if a node lacks that key. */
   readonly rebuildMinRows?: number | undefined;
   /** The lowest `memtx.memory` of the nodes, in bytes; undefined if a node has a size with a unit. */
@@ -73,8 +71,6 @@ export interface ClusterContent {
   readonly isSelectOnly: boolean;
   /** Options that at least one release or edition of Tarantool 3 refuses. */
   readonly doubtfulOptions: readonly DoubtfulOption[];
-  /** Options that config.yaml leaves to the defaults of the role. */
-  readonly defaultedOptions: readonly DefaultedOption[];
   /** Options with which the nodes can lose rows or differ. */
   readonly unsafeOptions: readonly UnsafeOption[];
   /** Warnings about the declaration, and about unknown options. */
@@ -108,10 +104,7 @@ export function* defineCluster(document: unknown): SlicedWork<DefinitionResult> 
   const optionWarnings = doubtfulOptions.flatMap((option) => warnOfOption(option) ?? []);
   const warnings = [...definition.cluster.warnings, ...optionWarnings];
   const unsafeOptions = findUnsafeOptions(document);
-  const instances = findReplicaSets(document).flatMap((replicaSet) => replicaSet.instances);
-  const defaultedOptions = listDefaultedOptions(instances.filter(({ options }) => hasRecordsRole(options)));
-  const optionLists = { doubtfulOptions, defaultedOptions, unsafeOptions };
-  return { kind: 'valid', cluster: { ...definition.cluster, ...optionLists, warnings } };
+  return { kind: 'valid', cluster: { ...definition.cluster, doubtfulOptions, unsafeOptions, warnings } };
 }
 
 /** A section of `conditional` may change `memtx.memory`, which serves only the advice of `plan`. */
@@ -124,9 +117,7 @@ type ReportProblem = (problem: string) => void;
 
 function* interpretDocument(
   document: ConfigMap,
-): SlicedWork<
-  DefinitionResult<Omit<ClusterContent, 'doubtfulOptions' | 'defaultedOptions' | 'unsafeOptions'>>
-> {
+): SlicedWork<DefinitionResult<Omit<ClusterContent, 'doubtfulOptions' | 'unsafeOptions'>>> {
   const allReplicaSets = findReplicaSets(document);
   if (allReplicaSets.length === 0)
     return failWith('no instances: list them under groups.<group>.replicasets.<name>.instances');
@@ -182,7 +173,6 @@ function* interpretRoleSettings(
     | 'warnings'
     | 'isSelectOnly'
     | 'isolation'
-    | 'readOwnWrites'
     | 'isChangeLogOff'
     | 'rebuildMinRows'
     | 'memtxMemory'
@@ -236,7 +226,6 @@ function* interpretRoleSettings(
     declarationVariant: variant,
     ...space,
   }));
-  const ownWrites = instances.map((instance) => getSetting(instance, 'read_own_writes'));
   const isolations = instances.map(({ options }) => getConfiguredIsolation(options));
   return {
     spaces,
@@ -251,7 +240,6 @@ function* interpretRoleSettings(
     warnings: [...warnOfClosedSpaces(spaces), ...parsed.warnings, ...templateWarnings, ...wildcardWarnings],
     isSelectOnly,
     isolation: isolations.find((level) => level !== undefined),
-    readOwnWrites: ownWrites.every((value) => value === undefined) ? undefined : ownWrites.includes(true),
     rebuildMinRows: findLowest(instances.map((instance) => getSetting(instance, 'rebuild_min_rows'))),
     memtxMemory: findLowest(
       instances.map(({ options }) => valueAt(options, 'memtx', 'memory') ?? defaultOptions['memtx.memory']),

@@ -33,11 +33,6 @@ function checkRebuildMinRows(options: ConfigMap): readonly string[] {
   return value == null ? [] : checkLimit('rebuild_min_rows', value, 'rows');
 }
 
-function checkReadOwnWrites(options: ConfigMap): readonly string[] {
-  const value = getRecordsRoleSettings(options)['read_own_writes'] ?? false;
-  return typeof value === 'boolean' ? [] : ['read_own_writes: must be true or false'];
-}
-
 function checkIsolation(options: ConfigMap): readonly string[] {
   const isAbsent = getRecordsRoleSettings(options)['isolation'] === undefined;
   if (isAbsent || getConfiguredIsolation(options) !== undefined) return [];
@@ -56,7 +51,6 @@ export function checkRecordsSettings(options: ConfigMap): readonly string[] {
     ...unknownNames.map((name) => `${name}: is unknown; use ${settingNames.join(', ')}`),
     ...checkRetention(getRecordsRoleSettings(options)),
     ...checkIsolation(options),
-    ...checkReadOwnWrites(options),
     ...checkRebuildMinRows(options),
   ];
   return problems.map((problem) => `roles_cfg["${recordsRole}"].${problem}`);

@@ -44,12 +44,6 @@ export const roleKeys = {
     description:
       'The [isolation](own-operations.md#isolation) of custom mutations, routes and tasks that do not declare their own.',
   },
-  read_own_writes: {
-    type: 'boolean',
-    default: '`true`',
-    description:
-      'With `false`, tasks, routes and mutations with two functions [read the rows as they were before their writes](own-operations.md#code-that-does-not-see-its-writes).',
-  },
   rebuild_min_rows: {
     type: 'number',
     shape: shapes.positiveInteger,

@@ -4,14 +4,7 @@
  * The functions only build descriptions, which the gateway checks when it loads the project. The files in api/ import only each other,
  * so that their types need no other package. They export all their interfaces, which a project with `declaration: true` must be able to name.
  */
-export type {
-  CustomPermissions,
-  Database,
-  ProjectDefaults,
-  Row,
-  Spaces,
-  Transaction,
-} from './api/database.js';
+export type { CustomPermissions, Database, Row, Spaces, Transaction } from './api/database.js';
 export { OperationError } from './api/operation-error.js';
 export type { Caller, Operation, PluginContext } from './api/operations.js';
 export { field, mutation, query } from './api/operations.js';

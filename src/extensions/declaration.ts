@@ -38,18 +38,17 @@ export type Isolation = (typeof isolationLevels)[number];
 /** The settings of config.yaml for custom code. Undefined stands for a missing key. */
 export interface CodeSettings {
   readonly isolation?: Isolation | undefined;
-  readonly readOwnWrites?: boolean | undefined;
   readonly isSelectOnly?: boolean | undefined;
 }
 
 /** Returns what mutations, routes and tasks have unless they declare otherwise. Nodes in select-only mode have no transactions. */
-export function decideCodeDefaults({ isolation, readOwnWrites, isSelectOnly = false }: CodeSettings): {
+export function decideCodeDefaults({ isolation, isSelectOnly = false }: CodeSettings): {
   readonly isolation: Isolation;
   readonly readOwnWrites: boolean;
 } {
   return {
     isolation: isolation ?? (isSelectOnly ? 'none' : 'serializable'),
-    readOwnWrites: readOwnWrites ?? !isSelectOnly,
+    readOwnWrites: !isSelectOnly,
   };
 }
 

@@ -79,25 +79,20 @@ export async function findStaleTypesWarnings(project: ProjectConfig): Promise<re
 }
 
 const printProjectTypes = memoize((project: ProjectConfig) =>
-  runInSlices(printTypesInSlices(project.spaces, listCustomPermissions(project), project)),
+  runInSlices(printTypesInSlices(project.spaces, listCustomPermissions(project))),
 );
 
 /** Removes the header comment, and what Git or a formatter can change: whitespace, quotes, parentheses and separators. */
 const stripFormatting = (types: string): string => types.replace(/^\W*Generated .*|[\s'"();|]/g, '');
 
 /** Returns the content of spaces.d.ts. */
-export function printSpaceTypes(
-  spaces: readonly Space[],
-  customPermissions: readonly string[] = [],
-  defaults: Pick<ProjectConfig, 'readOwnWrites'> = {},
-): string {
-  return runAtOnce(printTypesInSlices(spaces, customPermissions, defaults));
+export function printSpaceTypes(spaces: readonly Space[], customPermissions: readonly string[] = []): string {
+  return runAtOnce(printTypesInSlices(spaces, customPermissions));
 }
 
 function* printTypesInSlices(
   spaces: readonly Space[],
   customPermissions: readonly string[],
-  { readOwnWrites }: Pick<ProjectConfig, 'readOwnWrites'>,
 ): SlicedWork<string> {
   const rowInterfaces = (yield* mapInSlices(spaces, (space) => ['', ...printRowInterface(space)])).flat();
   const spaceEntries = (yield* mapInSlices(spaces, (space) => printSpaceEntry(space, spaces))).flat();
@@ -112,9 +107,6 @@ function* printTypesInSlices(
     ...printBlock("declare module 'employee-gateway'", [
       'interface Spaces extends _Spaces {}',
       ...printCustomPermissions(customPermissions),
-      ...(readOwnWrites === undefined
-        ? []
-        : printBlock('interface ProjectDefaults', [`readOwnWrites: ${readOwnWrites};`])),
     ]),
     '',
   ].join('\n');

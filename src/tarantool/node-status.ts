@@ -5,7 +5,6 @@
 import { z } from 'zod';
 import { type ArchiveStatus, archiveStatusSchema } from './archive-status.js';
 import { nodeHealthSchema, type NodeHealth } from './node-health.js';
-import { inferProtocol } from './previous-version.js';
 import { describeTooOld, minProtocolVersion } from './protocol-version.js';
 import { type TasksStatus, tasksStatusSchema } from './tasks-status.js';
 
@@ -63,10 +62,6 @@ export interface NodeStatus {
   readonly packageVersion?: string | undefined;
   /** Absent for a select-only node. */
   readonly declaration?: DeclarationStatus | undefined;
-  /** True if the node can forward a connection of the gateway to another node. */
-  readonly canRelay?: boolean | undefined;
-  /** True if `records.pages` takes batches of all kinds of reads. */
-  readonly canReadBatches?: boolean | undefined;
   /** Sorted by path; absent if there are no problems. The list of the leader is the most complete. */
   readonly declarationProblems?: readonly ReportedDeclarationProblem[] | undefined;
   /** Absent unless the cluster is sharded. */
@@ -329,7 +324,8 @@ const statusSchema = z
     instance_uuid: z.string().min(1).max(500),
     boot_id: z.string().min(1).max(500),
     version: text,
-    protocol: count.optional(),
+    // A node without a number is refused as too old, which says more than a missing field.
+    protocol: count.default(0),
     uptime: z.number().min(0).nullable(),
     pid: orNull(count),
     role: z.enum(['leader', 'follower', 'candidate']),
@@ -352,8 +348,6 @@ const statusSchema = z
     // A newer node can know more causes.
     handover_cause: z.enum(handoverCauses).optional().catch(undefined),
     package_version: text.optional(),
-    read_batches: z.boolean().optional(),
-    can_relay: z.boolean().optional(),
     declaration: declarationSchema.optional(),
     declaration_problems: problemsSchema.nullish(),
     buckets: bucketsSchema.nullish(),
@@ -374,10 +368,7 @@ const statusSchema = z
       awaits_grants,
       monotonic_time,
       wall_time,
-      protocol,
       package_version,
-      can_relay,
-      read_batches,
       declaration_problems,
       buckets,
       fiber_failures,
@@ -388,10 +379,7 @@ const statusSchema = z
       ...otherFields
     }): NodeStatus => ({
       ...otherFields,
-      protocol: protocol ?? inferProtocol(package_version),
       packageVersion: package_version,
-      canRelay: can_relay,
-      canReadBatches: read_batches,
       declarationProblems: declaration_problems ?? undefined,
       buckets: buckets ?? undefined,
       fiberFailures: fiber_failures,

@@ -1,4 +1,3 @@
-import { toPreviousArguments } from './previous-version.js';
 import type { Reply } from './reply.js';
 
 /*
@@ -40,4 +39,4 @@ interface Caller {
 
 /** Sends a request to one node. Settles like `TarantoolNode.call`. */
 export const sendRequest = (node: Caller, request: NodeRequest, deadlineAt: number): Promise<Reply> =>
-  node.call(getFunctionName(request), toPreviousArguments(request) ?? [request], deadlineAt);
+  node.call(getFunctionName(request), [request], deadlineAt);

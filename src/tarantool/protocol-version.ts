@@ -9,10 +9,10 @@
 export const protocolVersion = 2;
 
 /** The protocol of the previous release. Anything older is refused. */
-export const minProtocolVersion = 1;
+export const minProtocolVersion = 2;
 
 /** The release that has the minimum protocol. */
-export const previousRelease = '0.10.0';
+export const previousRelease = '0.11.0';
 
 /** True if a node must be upgraded before this program can send it requests. */
 export const isOutdated = ({ protocol }: { readonly protocol: number }): boolean =>

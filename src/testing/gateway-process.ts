@@ -33,14 +33,6 @@ export type TestProcessMessage =
   /** The call with this id has failed, and `refusal` is the error message. */
   | { readonly id: number; readonly refusal: string };
 
-/** The argument of the child process for the option `oneClock`. A variable could be inherited by accident. */
-export const oneClockArgument = '--one-clock';
-
-interface StartOptions {
-  readonly env: NodeJS.ProcessEnv;
-  readonly oneClock: boolean;
-}
-
 /** The time limit for a call. It exceeds the limits inside the child process, whose errors are more specific. */
 const callTimeoutMs = 120_000;
 /** A process that needs longer to react counts as blocked, for example by an endless loop. */
@@ -67,14 +59,13 @@ export class GatewayProcess {
   #startupOutput = '';
 
   /** Resolves when the gateway is ready. If the start fails, rejects with an error that has the output of the child. */
-  static async start(folder: string, { env, oneClock }: StartOptions): Promise<GatewayProcess> {
+  static async start(folder: string, env: NodeJS.ProcessEnv): Promise<GatewayProcess> {
     if (!existsSync(folder)) throw new Error(`The project ${resolve(folder)} does not exist`);
 
     // The wrapped command is killed when this process dies.
     const wrapCommand = await findParentDeathWrapper();
     const script = join(packageRoot, 'dist/bundled/test-process.js');
-    const scriptArgs = oneClock ? [oneClockArgument] : [];
-    const [program = '', ...args] = wrapCommand([process.execPath, script, ...scriptArgs]);
+    const [program = '', ...args] = wrapCommand([process.execPath, script]);
     const child = spawn(program, args, { cwd: folder, env, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] });
 
     const gateway = new GatewayProcess(child);

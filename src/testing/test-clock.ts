@@ -10,12 +10,10 @@ const nextMillisecondMs = 2;
 export class TestClock {
   readonly #time: MovedTime;
   readonly #cluster: TestCluster;
-  readonly #movesStamps: boolean;
 
-  constructor(time: MovedTime, cluster: TestCluster, { movesStamps }: { readonly movesStamps: boolean }) {
+  constructor(time: MovedTime, cluster: TestCluster) {
     this.#time = time;
     this.#cluster = cluster;
-    this.#movesStamps = movesStamps;
   }
 
   /** Moves the clock, and removes the rows that have expired by then. */
@@ -38,7 +36,7 @@ export class TestClock {
   }
 
   #setOffsetOfNodes(offsetMs: number): Promise<void> {
-    const offsets = { tasks: offsetMs, stamps: this.#movesStamps ? offsetMs : 0 };
+    const offsets = { tasks: offsetMs, stamps: offsetMs };
     return this.#cluster.runOnAllNodes(setClockScript, offsets);
   }
 }

@@ -22,7 +22,7 @@ import { prepareNodes } from '../local/prepare-nodes.js';
 import { createStartTimeoutError } from '../local/shard-reports.js';
 import { findTarantool } from '../node-setup/tarantool-binary.js';
 import { openTerminal } from '../base/terminal.js';
-import { oneClockArgument, type TestProcessCall, type TestProcessMessage } from './gateway-process.js';
+import type { TestProcessCall, TestProcessMessage } from './gateway-process.js';
 import { MovedTime } from './moved-time.js';
 import { shiftDate } from './shift-date.js';
 import { TestClock } from './test-clock.js';
@@ -34,12 +34,9 @@ import { TestTasks } from './test-tasks.js';
 const startTimeoutMs = 60_000;
 const maxLoggedErrors = 1_000;
 
-const hasOneClock = process.argv.includes(oneClockArgument);
 const movedTime = new MovedTime(Date.now);
-/** The clock of the gateway itself. With one clock, it must not read the real time from `Date`. */
-const clock: Clock = hasOneClock
-  ? { ...systemClock, date: () => movedTime.realDate(), projectTime: movedTime }
-  : systemClock;
+/** The clock of the gateway itself. It must not read the real time from `Date`, which is shifted. */
+const clock: Clock = { ...systemClock, date: () => movedTime.realDate(), projectTime: movedTime };
 
 const terminal = openTerminal(process.stdout, process.env);
 /** The latest errors in the gateway's log. Responses mask unexpected errors, so a test asks for them by request id. */
@@ -108,7 +105,7 @@ async function startCluster(configuration: Configuration, releases: DisposeStack
   stopWatchingExits();
 
   for (const warning of [...configuration.warnings, ...gateway.operationWarnings]) terminal.say(warning);
-  const testClock = new TestClock(movedTime, testCluster, { movesStamps: hasOneClock });
+  const testClock = new TestClock(movedTime, testCluster);
   return { url, testCluster, testTasks, testClock };
 }
 
@@ -199,7 +196,7 @@ function createCallHandler(
 
 async function serve(): Promise<void> {
   // Before the project's code is loaded, which can keep a reference to `Date`.
-  if (hasOneClock) shiftDate(globalThis, () => movedTime.offsetMs);
+  shiftDate(globalThis, () => movedTime.offsetMs);
 
   // This stack is never disposed: it holds locks, which end with the process.
   const releases = new DisposeStack();

@@ -23,11 +23,6 @@ export interface TestGatewayOptions {
    * `HOST`, `PORT`, `DATA_DIR`, `TRUSTED_PROXIES`, `METRICS_ADDRESS` and `LOG_LEVEL`.
    */
   readonly env?: Readonly<Record<string, string>>;
-  /**
-   * With false, `advanceClock` moves only the time of tasks, schedules and `expires`: `Date` in the project's code, the timestamps in
-   * rows, and the times of changes keep the real time. Default: true.
-   */
-  readonly oneClock?: boolean;
 }
 
 /** A user, as for `employee-gateway token`. Without roles and permissions, the user reads and writes all spaces (tables). */
@@ -172,19 +167,14 @@ export class RequestError extends Error {
  * Starts the nodes and the gateway of a project, on free ports and with new data. The nodes ignore their configured hosts,
  * `log`, `process` and `replication.peers`, and do not flush their log. A failed start or migration cleans up, and rejects.
  */
-export async function startTestGateway({
-  project,
-  env,
-  oneClock = true,
-}: TestGatewayOptions = {}): Promise<TestGateway> {
+export async function startTestGateway({ project, env }: TestGatewayOptions = {}): Promise<TestGateway> {
   assertSupportedNode();
-  if (typeof oneClock !== 'boolean') throw new TypeError('oneClock must be true or false');
 
   // A rate limit would also count the requests of earlier tests.
   const baseEnv: NodeJS.ProcessEnv = { ...process.env, RATE_LIMIT: '0' };
   // An inherited path of a config.yaml would override the chosen project.
   if (project !== undefined) delete baseEnv['CLUSTER_CONFIG'];
-  const child = await GatewayProcess.start(project ?? '.', { env: { ...baseEnv, ...env }, oneClock });
+  const child = await GatewayProcess.start(project ?? '.', { ...baseEnv, ...env });
 
   const stop = () => child.stop();
   return {

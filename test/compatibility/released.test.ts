@@ -20,14 +20,8 @@ import { type Stage, startStage } from './stage.js';
 
 /* Each released version, as it is recorded in releases/, against this one. */
 
-/** What the last release had only as a deprecated name, and the changelog lists as removed. */
-const removedNames = [
-  /^ReplicationStream\.(lag|idle) was removed\.$/,
-  /^route (PUT|DELETE) \/graphql\/stream$/,
-  /^check --json \.(well|problems|findings\[\]\.mend)$/,
-  /^(setting|default of) (PAGES|WORKERS|DANGEROUSLY_SERVE_EVERYBODY_WITHOUT_IDENTITY)\b/,
-  /^metric employee_gateway_(node_leads|replication_follows|requests_under_way|requests_total\{ending\})/,
-];
+/** What the last release had, and the changelog lists as removed. */
+const removedNames = [/^export ProjectDefaults$/, /^topology --json \S+\.status\.(canRelay|canReadBatches)$/];
 
 /** The names are recorded with Tarantool 3. Nodes of 2.6 do not report their health. */
 const healthNames = /^metric \w+_node_(sick|long_pauses|longest_\w+)\{|\.status\.health\./;

@@ -7,7 +7,6 @@ import { rowChecks } from '../../src/admin/checks/rows/row-checks.js';
 import { taskChecks } from '../../src/admin/checks/task-checks.js';
 import { accessKeys } from '../../src/auth/declared-access.js';
 import { inputErrorCodes } from '../../src/base/errors.js';
-import { upgradeChecks } from '../../src/admin/checks/upgrade-check.js';
 import { replicaSetChecks, wholeClusterChecks } from '../../src/cli/check.js';
 import { defaultOptions } from '../../src/config/options/default-options.js';
 import { changeLogKeys, roleKeys } from '../../src/config/role-keys.js';
@@ -46,7 +45,7 @@ function renderChecks(): Parts {
   return {
     settings: renderCheckTable({ ...optionChecks, ...settingsChecks }),
     'replica set': renderCheckTable({ ...replicaSetChecks, ...rowChecks }),
-    cluster: renderCheckTable({ ...wholeClusterChecks, ...upgradeChecks, ...taskChecks }),
+    cluster: renderCheckTable({ ...wholeClusterChecks, ...taskChecks }),
     'select-only': renderCheckTable(selectOnlyChecks),
   };
 }

@@ -17,7 +17,7 @@ import type { Reply } from '../../src/tarantool/reply.js';
 import { DirectConnections, findLeader } from './direct-connections.js';
 import { findFreePorts } from './free-ports.js';
 import { Links } from './network/links.js';
-import { type Adjust, gateway, spellOutOptions, writePrivateConfig } from './private-config.js';
+import { type Adjust, gateway, writePrivateConfig } from './private-config.js';
 import { waitFor } from './wait-for.js';
 import { WallClocks } from './wall-clocks.js';
 
@@ -67,7 +67,6 @@ export class PrivateCluster {
   readonly #deaths = new Map<NodeProcess, string>();
   /** Processes whose ports are polled until they are open. */
   readonly #starting = new Set<NodeProcess>();
-  #hasOtherApplication = false;
 
   private constructor(deps: PrivateClusterDeps) {
     this.#deps = deps;
@@ -244,14 +243,9 @@ export class PrivateCluster {
     nodes.add({ ...command, environment: { ...command.environment, ...variables } });
   }
 
-  /**
-   * Replaces the application of all nodes, each from its next start. From then on, the configuration has the options that older versions
-   * need. Only without proxies.
-   */
-  setApplication(application: string): void {
-    const { directory, definition, tarantool, nodes } = this.#deps;
-    this.#hasOtherApplication = true;
-    spellOutOptions(definition.path);
+  /** Replaces the application and the Tarantool of all nodes, each from its next start. Only without proxies. */
+  setApplication(application: string, tarantool = this.tarantool): void {
+    const { directory, definition, nodes } = this.#deps;
     const place = { dataDir: join(directory, 'data'), configPath: definition.path, application };
     for (const name of this.names) nodes.add(buildNodeCommand(tarantool, { ...place, name }, process.env));
   }
@@ -378,7 +372,6 @@ export class PrivateCluster {
     const { definition } = this.#deps;
     const ports = new Map(nodes.map(({ name, port }) => [name, port]));
     await writePrivateConfig(definition.path, { reader: null, addresses: { ports }, adjust });
-    if (this.#hasOtherApplication) spellOutOptions(definition.path);
     const next = await readClusterConfig(definition.path);
     this.#deps = { ...this.#deps, adjust, definition: next, gatewayDefinition: next };
     this.#connections.update(next);

@@ -68,7 +68,7 @@ export async function writePrivateConfig(
 
 const releasedConfig = join(packageRoot, 'test/compatibility/releases/0.10.0/tarantool3/config.yaml');
 
-/** Adds the options and grants that a configuration lacks for nodes up to version 0.10.0, which have no defaults of their own. */
+/** Adds the options and grants that a configuration lacks for nodes without this application's defaults. */
 export function spellOutOptions(path: string): void {
   const config: Config = parse(readFileSync(path, 'utf8'));
   const {

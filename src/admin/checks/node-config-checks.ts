@@ -207,7 +207,6 @@ export const calledFunctions: readonly string[] = [
   'replicaset.status',
   'records.get',
   'records.pages',
-  'records.count',
   'records.write',
   'records.diagnosis',
   'replicaset.transfer_leadership',

@@ -2,8 +2,6 @@
  * The options of Tarantool that nodes with the role have unless config.yaml sets them. The nodes take them from
  * replicaset/default_options.lua, which has the reasons. A test compares this copy with a running node.
  */
-import type { Instance } from '../instances.js';
-import { valueAt } from '../scopes.js';
 
 export const defaultOptions = {
   'compat.replication_synchro_timeout': 'new',
@@ -20,16 +18,3 @@ export const defaultOptions = {
   'snapshot.by.wal_size': 512 * 2 ** 20,
   'wal.mode': 'fsync',
 } as const;
-
-export interface DefaultedOption {
-  /** A path such as `wal.mode`. */
-  readonly name: string;
-  readonly value: string | number | boolean;
-}
-
-/** Returns the options that config.yaml leaves to their default for at least one of the instances. */
-export function listDefaultedOptions(instances: readonly Instance[]): readonly DefaultedOption[] {
-  return Object.entries(defaultOptions)
-    .filter(([name]) => instances.some(({ options }) => valueAt(options, ...name.split('.')) == null))
-    .map(([name, value]) => ({ name, value }));
-}

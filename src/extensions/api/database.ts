@@ -7,9 +7,6 @@ export interface Spaces {}
 /** The custom permissions that `access` of config.yaml grants, as keys. The generated file operations/spaces.d.ts adds them. */
 export interface CustomPermissions {}
 
-/** The defaults that config.yaml sets for tasks and routes. The generated file operations/spaces.d.ts adds them. */
-export interface ProjectDefaults {}
-
 export type SpaceName = keyof Spaces;
 
 /** Looks up one of the types that spaces.d.ts has for a space, such as its `row`, `newRow` or `filter`. */
@@ -322,12 +319,8 @@ export type Transaction<Written extends SpaceName = never> = { readonly [Name in
   readonly [Name in Written]: Writes<Name, Promise<Id<Name>>, Promise<void>>;
 };
 
-export type ReadsOwnWritesByDefault = ProjectDefaults extends { readonly readOwnWrites: false }
-  ? false
-  : true;
-
 export interface OwnWritesOption<ReadsOwnWrites extends boolean> {
-  /** True if reads see the earlier writes of the same run. Default: true, unless config.yaml has `read_own_writes: false`. */
+  /** True if reads see the earlier writes of the same run. Default: true. */
   readonly readOwnWrites?: ReadsOwnWrites;
 }
 

@@ -1,4 +1,4 @@
-import type { DatabaseOf, OwnWritesOption, ReadsOwnWritesByDefault, SpaceName } from './database.js';
+import type { DatabaseOf, OwnWritesOption, SpaceName } from './database.js';
 import { createOperation, type Caller, type Operation, type Permission, type Rows } from './operations.js';
 
 declare global {
@@ -63,7 +63,7 @@ export interface RouteDeclaration<Path extends string, Written extends SpaceName
 export function route<
   Path extends string,
   Written extends SpaceName = never,
-  ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
+  ReadsOwnWrites extends boolean = true,
 >(
   declaration: RouteDeclaration<Path, Written> & OwnWritesOption<ReadsOwnWrites>,
   run: (

@@ -3,7 +3,6 @@ import type {
   DatabaseOf,
   DerivedName,
   OwnWritesOption,
-  ReadsOwnWritesByDefault,
   Row,
   SpaceFilter,
   SpaceName,
@@ -144,7 +143,7 @@ export function task<
   Name extends SpaceName,
   Args extends Types = {},
   Written extends SpaceName = never,
-  ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
+  ReadsOwnWrites extends boolean = true,
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- `const` keeps the literal types of enum values.
   const Filter extends SpaceFilter<Name> = SpaceFilter<Name>,
   Derived extends DerivedName<Name> = never,
@@ -202,7 +201,7 @@ export function task<
   Name extends SpaceName,
   Kind extends ChangeKind = ChangeKind,
   Written extends SpaceName = never,
-  ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
+  ReadsOwnWrites extends boolean = true,
 >(
   declaration: TaskOptions<Written, ReadsOwnWrites> & {
     /** The changes that trigger the task. */
@@ -219,7 +218,7 @@ export function task<
 export function task<
   Args extends Types = {},
   Written extends SpaceName = never,
-  ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
+  ReadsOwnWrites extends boolean = true,
   Tracked extends boolean = false,
 >(
   declaration: TaskOptions<Written, ReadsOwnWrites> &
@@ -244,10 +243,7 @@ export function task(declaration: object, run: unknown): Task<unknown, unknown> 
  * Declares a task that runs once at each time of a cron expression. The default `timeZone` is UTC. A new or changed schedule waits for
  * its next time.
  */
-export function schedule<
-  Written extends SpaceName = never,
-  ReadsOwnWrites extends boolean = ReadsOwnWritesByDefault,
->(
+export function schedule<Written extends SpaceName = never, ReadsOwnWrites extends boolean = true>(
   declaration: TaskOptions<Written, ReadsOwnWrites> & {
     /**
      * A cron expression, such as `0 3 * * *` for every day at 3:00. With six fields, the seconds come first.

@@ -4,7 +4,6 @@ import { z } from 'zod';
 import type { Clock } from '../../base/clock.js';
 import {
   ClusterUnavailableError,
-  NodeOutdatedError,
   RulesReplacedError,
   NotAvailableError,
   OverloadedError,
@@ -150,7 +149,7 @@ const keyFields = z.object({
   cursor_key: z.object({ secret: z.string(), accepts_unsigned: z.boolean() }).optional(),
 });
 const linkFields = z.tuple([z.string(), z.number()]);
-const matchFields = z.object({ matches: z.array(z.boolean()).optional() });
+const matchFields = z.object({ matches: z.array(z.boolean()) });
 
 /**
  * Reads a part of the log, and waits for as long as there is no leader. Rejects if the changes of the space are
@@ -282,21 +281,13 @@ const readFromLeader = (
   options: ReplicaSetRequestOptions,
 ) => replicaSet.read(request, { ...options, target: { kind: 'leader' } });
 
-/** The result of each string test. Undefined if the version of the node does not support such tests. */
-export type TextTestResults = readonly boolean[] | undefined;
-
 /** Has the leader evaluate string conditions, and waits for as long as there is no leader. */
 export async function testTexts(
   log: ChangeLogLocation,
   tests: readonly TextTest[],
-): Promise<TextTestResults> {
-  try {
-    const reply = await readLogWithRetries(log, { op: 'test_texts', tests });
-    return parseReplyFields(matchFields, reply, 'test_texts').matches;
-  } catch (error) {
-    if (error instanceof NodeOutdatedError) return undefined;
-    throw error;
-  }
+): Promise<readonly boolean[]> {
+  const reply = await readLogWithRetries(log, { op: 'test_texts', tests });
+  return parseReplyFields(matchFields, reply, 'test_texts').matches;
 }
 
 /** Has the leader evaluate string conditions before a deadline. Rejects like `ReplicaSet.read`. */
@@ -304,7 +295,7 @@ export async function testTextsOnce(
   replicaSet: Pick<ReplicaSet, 'read'>,
   { space, tests }: { readonly space: Space; readonly tests: readonly TextTest[] },
   options: ReplicaSetRequestOptions,
-): Promise<TextTestResults> {
+): Promise<readonly boolean[]> {
   const request = buildLogRequest(space, { op: 'test_texts', tests }, space.shardingKey !== null);
   const reply = await readFromLeader(replicaSet, request, options);
   return parseReplyFields(matchFields, reply, 'test_texts').matches;

@@ -177,7 +177,7 @@ describe('a node', () => {
     await run('backup.finish', { id: 'first' });
   });
 
-  test('refuses a step that only commands before 0.10.0 call', async () => {
+  test('refuses a step that only commands below the minimum protocol call', async () => {
     const output = await lua(`return require('records.operator.steps').run('release.plan', ('{}'):hex())`);
     expect(() => prepareStepCall('release.progress').parseOutput(node, String(output))).toThrow(
       describeTooOld('This command'),

@@ -69,7 +69,6 @@ const openFunctions: readonly (readonly [name: string, argument: unknown])[] = [
   ['replicaset.status', { op: 'status' }],
   ['records.get', { op: 'read_changes', space: 'employees' }],
   ['records.pages', { op: 'read', reads: [{ kind: 'rows', space: 'employees', ids: [1] }] }],
-  ['records.count', { space: 'employees', filter: {} }],
   ['records.write', writeRequest('remove', { id: 1 }, { expires_at: 0 })],
   ['records.diagnosis', { op: 'diagnose' }],
   ['replicaset.transfer_leadership', { op: 'transfer_leadership', to: 'absent', timeout: 1 }],

@@ -71,7 +71,6 @@ test('clients can call the API of a new cluster only when it has its first emplo
   expect(await cluster().evaluate(leader, orderInLog)).toEqual([
     'employee 1',
     'employee 2',
-    'records.count',
     'records.diagnosis',
     'records.get',
     'records.pages',
@@ -101,7 +100,6 @@ test('every node has the spaces, the indexes that orders and filters need, the f
         'requests.applied_at': 'applied_at, id',
       },
       functions: [
-        'records.count',
         'records.diagnosis',
         'records.get',
         'records.pages',

@@ -19,7 +19,7 @@ const spaces = declare({
 });
 
 const declared = route(
-  { method: 'POST', path: '/:source/:name', writes: Object(['workers']) },
+  { method: 'POST', readOwnWrites: false, path: '/:source/:name', writes: Object(['workers']) },
   async (_request, db, _caller, { source, name }) => {
     const { workers } = Object(db);
     const row = await workers.get(1);
@@ -40,7 +40,7 @@ const declared = route(
 let gateway: GatewayUnderTest;
 beforeAll(async () => {
   // The fake nodes have no transactions.
-  const project = { spaces, isolation: 'none', readOwnWrites: false } as const;
+  const project = { spaces, isolation: 'none' } as const;
   const parsed = parseRoute({ ...declared, name: 'read', place: 'routes.ts:1' }, project);
   if (Array.isArray(parsed)) throw new Error(parsed.join());
   gateway = await startGateway({

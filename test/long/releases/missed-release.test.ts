@@ -7,9 +7,7 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { launch } from '../../support/adopted.js';
 import { callerOf } from '../../support/callers.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
-import { needs } from '../../support/needs.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
-import { buildOlderVersion } from '../../support/processes/older-gateway.js';
 import { waitForLinks } from '../../support/replication.js';
 import { patience, useProject } from './project.js';
 
@@ -41,12 +39,11 @@ beforeAll(() =>
   ),
 );
 
-async function startLateGateway(program?: string) {
+async function startLateGateway() {
   const path = join(cluster().directory, `${crypto.randomUUID()}.yaml`);
   const receiveFile = () => copyFile(cluster().definition.path, path);
   await receiveFile();
-  const wrap = (usual: readonly string[]) => (program ? [process.execPath, program, 'serve'] : usual);
-  const gateway = await GatewayProcess.start(path, settings, wrap);
+  const gateway = await GatewayProcess.start(path, settings);
   onTestFinished(async () => void (await gateway.end('SIGKILL')));
   const visitor = callerOf(gateway.url);
   await visitor.post(list);
@@ -196,20 +193,3 @@ test('one node with the former file does not bring it back, but a restart of all
     expect(await listRefusingNodes(narrowHash)).toEqual(cluster().names);
   });
 });
-
-test(
-  'a gateway of 0.10.0 is served with the current file, and refused with a replaced one',
-  needs('the Git history'),
-  async () => {
-    const root = await buildOlderVersion('0.10.0');
-    await release(wide);
-    const late = await startLateGateway(join(root, 'dist/src/cli/employee-gateway.js'));
-    expect(await late.visitor.post(list)).toEqual(allNotes);
-
-    await late.whileFrozen(() => release(narrow));
-    expect(await late.visitor.codesOf(list)).toEqual(['NOT_AVAILABLE']);
-    await late.receiveFile();
-    await waitFor('it has the file', async () => (await late.visitor.codesOf(list)).length === 0, patience);
-    expect(await late.visitor.post(list)).toEqual(publicNotes);
-  },
-);

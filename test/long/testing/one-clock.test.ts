@@ -196,15 +196,3 @@ test('a project has one present, while tokens and stored results keep the real t
   }
   expect(await readPresent(gateway)).toEqual(everywhere(0));
 });
-
-test('with oneClock: false, only the clock of tasks and expiry moves', async () => {
-  const gateway = await startProject(['a1'], { oneClock: false });
-  await send(gateway, 'mutation { postDaily }');
-  await gateway.advanceClock(2 * dayMs);
-  await expect(send(gateway, 'mutation { postDaily }')).rejects.toMatchObject({ code: 'DAILY_LIMIT' });
-  expect(await readPresent(gateway)).toEqual({ ...everywhere(0), test: 2 });
-
-  await send(gateway, 'mutation { hold }');
-  await gateway.advanceClock(0);
-  expect(await list(gateway, 'holds', 'id')).toEqual([]);
-});

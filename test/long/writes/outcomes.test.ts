@@ -51,7 +51,7 @@ describe('idempotency records', () => {
     // The gateway, which reads the file first, rejects them, too.
     const validate = `return select(2, pcall(require('roles.records').validate, {keep_outcomes = 5}))`;
     expect(await cluster().evaluate('instance001', validate)).toContain(
-      'keep_outcomes: is unknown; use access, changes, idempotency_max_records, idempotency_ttl, isolation, read_own_writes, rebuild_min_rows, removed_spaces, spaces',
+      'keep_outcomes: is unknown; use access, changes, idempotency_max_records, idempotency_ttl, isolation, rebuild_min_rows, removed_spaces, spaces',
     );
   });
 });

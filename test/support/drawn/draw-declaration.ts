@@ -75,8 +75,7 @@ export function drawDeclaration(
   }
   for (const space of spaces) space.derived = drawDerivedFields(dice, space);
 
-  // Four consecutive seeds have all combinations.
-  const settings = { isolation: seed % 2 === 0 ? 'serializable' : 'none', read_own_writes: seed % 4 < 2 };
+  const settings = { isolation: seed % 2 === 0 ? 'serializable' : 'none' };
   const users = drawUsers(dice, spaces);
   const partialUsers = drawPartialUsers(dice, spaces, dice.oneOf(users.slice(0, 2)));
   const declaration = { spaces, firstRows, settings, users, partialUsers };

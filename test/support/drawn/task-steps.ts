@@ -58,8 +58,7 @@ export async function runJob(project: Project): Promise<void> {
   const actor = { user: dice.oneOf(declaration.users), isCode: true };
   const sight = project.sightOf(actor);
   const drawJob = () => {
-    const sequence = drawSequence({ project, sight, space: dice.oneOf(declaration.spaces) });
-    const writes = declaration.settings['read_own_writes'] === true ? sequence : sequence.slice(0, 1);
+    const writes = drawSequence({ project, sight, space: dice.oneOf(declaration.spaces) });
     return { writes, outcome: predictWrites(sight, writes, 'sequence') };
   };
   const causeCount = dice.chance(0.6) ? 0 : 1;

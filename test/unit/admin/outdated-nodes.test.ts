@@ -3,16 +3,16 @@ import { ClusterConnection } from '../../../src/admin/cluster-connection.js';
 import { type EvaluateOnNode, NodeSteps } from '../../../src/admin/node-steps.js';
 import { systemClock } from '../../../src/base/clock.js';
 import { readConfiguration } from '../../../src/config/configuration.js';
-import { minProtocolVersion } from '../../../src/tarantool/protocol-version.js';
+import { protocolVersion } from '../../../src/tarantool/protocol-version.js';
 import { ChangingShards } from '../../support/fakes/changing-shards.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 import { FakeTarantool } from '../../support/fakes/fake-tarantool.js';
 
 const { signal } = new AbortController();
 
-test('no step runs on a node of the previous release', async () => {
+test('no step runs on a node of an older protocol', async () => {
   const replicaSet = new FakeReplicaSet(systemClock);
-  replicaSet.observeNode('instance001', {}, { protocol: minProtocolVersion, packageVersion: '0.10.0' });
+  replicaSet.observeNode('instance001', {}, { protocol: protocolVersion - 1, packageVersion: '0.10.0' });
   const evaluate = vi.fn<EvaluateOnNode>();
   const nodes = new NodeSteps(new ChangingShards({ shard: replicaSet }), { evaluate, signal });
 

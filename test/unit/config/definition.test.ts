@@ -293,7 +293,7 @@ describe('a configuration is rejected', () => {
         { ...election, roles_cfg: { 'roles.records': { space: { rooms: { fields } } } } },
       ),
       [
-        'roles_cfg["roles.records"].space: is unknown; use access, changes, idempotency_max_records, idempotency_ttl, isolation, read_own_writes, rebuild_min_rows, removed_spaces, spaces',
+        'roles_cfg["roles.records"].space: is unknown; use access, changes, idempotency_max_records, idempotency_ttl, isolation, rebuild_min_rows, removed_spaces, spaces',
       ],
     ],
     [

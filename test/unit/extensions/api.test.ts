@@ -121,8 +121,8 @@ task({ writes: ['members'] }, (_args, db) => db.members.update(1, { twice: '2' }
 // @ts-expect-error
 task({ on: { space: 'members' } }, ({ after }) => after?.twice);
 task({ on: { space: 'users' } }, (_change, _db, { subject, operation }): string | null => subject ?? operation);
-task({ writes: ['users'] }, (_args, db): AddedByDefault => db.users.add({ name: '' }));
-route({ method: 'POST', path: '/', writes: ['users'] }, (_request, db) => Response.json(db.users.add({ name: '' }) satisfies AddedByDefault));
+task({ writes: ['users'] }, (_args, db): Promise<number> => db.users.add({ name: '' }));
+route({ method: 'POST', path: '/', writes: ['users'] }, (_request, db) => Response.json(db.users.add({ name: '' }) satisfies Promise<number>));
 
 export const args = { id: t.id };
 export let numeric = t.id;
@@ -140,41 +140,35 @@ query({ args: { filter: t.filter('users') }, returns: t.int }, ({ filter }, db) 
 export const passOn = (...given: Parameters<typeof query | typeof mutation | typeof task | typeof route | typeof schedule>) => given;
 `;
 
-test.each([false, true])(
-  'the compiler checks the code of a project with read_own_writes: %s',
-  async (readOwnWrites) => {
-    const folder = mkdtempSync(join(tmpdir(), 'types-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    mkdirSync(join(folder, 'operations'));
-    const installed = join(folder, 'node_modules/employee-gateway');
-    cpSync(`${packageRoot}src/extensions/api`, join(installed, 'dist/api/api'), { recursive: true });
-    writeFileSync(join(installed, 'dist/api/api.ts'), read('src/extensions/api.ts'));
-    writeFileSync(join(installed, 'package.json'), read('package.json'));
-    writeFileSync(
-      join(folder, 'operations/a.ts'),
-      `${checkedFile} type AddedByDefault = ${readOwnWrites ? 'Promise<number>' : 'void'};`,
-    );
-    const fields = [
-      { name: 'id', type: 'unsigned' },
-      { name: 'name', type: 'string' },
-      { name: 'born_on', type: 'date', is_nullable: true },
-    ];
-    const members = {
-      fields: [
-        ...fields,
-        { name: 'score', type: 'integer' },
-        { name: 'status', type: 'string', values: ['ACTIVE', 'LEFT'] },
-      ],
-      derived: { twice: { multiply: ['score', 2] } },
-    };
-    const declared = declare({ users: { fields }, teams: { fields }, members });
-    await writeSpaceTypes({ path: join(folder, 'config.yaml'), spaces: declared, readOwnWrites });
-    // With `declaration`, each exported value needs a type that the project can name.
-    const args = ['-p', 'operations', '--declaration'];
-    const tsc = spawnSync(`${packageRoot}node_modules/.bin/tsc`, args, { cwd: folder });
-    expect([String(tsc.stdout), tsc.status]).toEqual(['', 0]);
-  },
-);
+test('the compiler checks the code of a project', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'types-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  mkdirSync(join(folder, 'operations'));
+  const installed = join(folder, 'node_modules/employee-gateway');
+  cpSync(`${packageRoot}src/extensions/api`, join(installed, 'dist/api/api'), { recursive: true });
+  writeFileSync(join(installed, 'dist/api/api.ts'), read('src/extensions/api.ts'));
+  writeFileSync(join(installed, 'package.json'), read('package.json'));
+  writeFileSync(join(folder, 'operations/a.ts'), checkedFile);
+  const fields = [
+    { name: 'id', type: 'unsigned' },
+    { name: 'name', type: 'string' },
+    { name: 'born_on', type: 'date', is_nullable: true },
+  ];
+  const members = {
+    fields: [
+      ...fields,
+      { name: 'score', type: 'integer' },
+      { name: 'status', type: 'string', values: ['ACTIVE', 'LEFT'] },
+    ],
+    derived: { twice: { multiply: ['score', 2] } },
+  };
+  const declared = declare({ users: { fields }, teams: { fields }, members });
+  await writeSpaceTypes({ path: join(folder, 'config.yaml'), spaces: declared });
+  // With `declaration`, each exported value needs a type that the project can name.
+  const args = ['-p', 'operations', '--declaration'];
+  const tsc = spawnSync(`${packageRoot}node_modules/.bin/tsc`, args, { cwd: folder });
+  expect([String(tsc.stdout), tsc.status]).toEqual(['', 0]);
+});
 
 test('the files of the public types export all their interfaces, so that a project can name them', () => {
   const files = readdirSync(`${packageRoot}src/extensions/api`);

@@ -89,14 +89,9 @@ describe('the status of a node', () => {
     expect(parseNodeStatus({ ...answer, archive }).archive).toEqual({ ageSeconds: archive.age, isRunning });
   });
 
-  test('has the minimum protocol if it is of the previous release', () => {
-    const status = parseNodeStatus({ ...answer, protocol: undefined, package_version: '0.10.0' });
-    expect(status.protocol).toBe(1);
-  });
-
-  test.each(['0.9.0', undefined])('is rejected if it is of the version %s', (version) => {
+  test.each(['0.10.0', undefined])('is rejected if it is of the version %s', (version) => {
     expect(() => parseNodeStatus({ ...answer, protocol: undefined, package_version: version })).toThrow(
-      'instance002 is older than version 0.10.0. Upgrade through 0.10.0, or stop the cluster first',
+      'instance002 is older than version 0.11.0. Upgrade through 0.11.0, or stop the cluster first',
     );
   });
 

@@ -13,6 +13,7 @@ local entries = require('records.declaration.entries')
 local failed_keys = require('records.write.failed_keys')
 local lua_memory = require('records.write.lua_memory')
 local pending_reasons = require('records.rebuild.pending_reasons')
+local protocol = require('records.releases.protocol')
 local refusals = require('records.releases.refusals')
 local shifts = require('records.write.shifts')
 local snapshots = require('records.read.snapshots')
@@ -97,6 +98,9 @@ local function create_stored_function(function_name)
         ---@type Operation|false|nil
         local serve = type(request) == 'table' and by_name[request.op]
         if not serve then
+            if function_name == 'replicaset.status' and entries.table_of(request).op == nil then
+                protocol.check_poll(request)
+            end
             local names = table.concat(entries.sorted_keys(by_name), ', ')
             return validation.unsupported(('%s takes a map whose `op` is one of: %s'):format(function_name, names))
         end

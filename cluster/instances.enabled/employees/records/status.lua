@@ -199,8 +199,6 @@ local function status(request)
         awaits_grants = grants.are_pending(leader.term),
         package_version = version,
         protocol = protocol.VERSION,
-        can_relay = true,
-        read_batches = true,
         declaration = declaration(caller),
         declaration_problems = comparison.problems,
         buckets = shard.status(comparison.shard),

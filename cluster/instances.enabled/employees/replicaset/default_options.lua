@@ -58,7 +58,6 @@ local GATEWAY_FUNCTIONS = {
     'replicaset.status',
     'records.get',
     'records.pages',
-    'records.count',
     'records.write',
     'records.diagnosis',
     'replicaset.transfer_leadership',

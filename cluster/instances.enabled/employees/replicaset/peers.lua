@@ -13,9 +13,6 @@ local CONNECT_TIMEOUT = 0.5
 -- connections.
 local SHORTEST_PAUSE, LONGEST_PAUSE = 0.001, 0.05
 
--- See peers.translate_with().
-local translate = function(arguments) return arguments end
-
 local Peer = {}
 Peer.__index = Peer
 
@@ -96,7 +93,7 @@ function Peer:call(name, arguments, timeout)
     if connection == nil then
         return nil, self.problem
     end
-    local done, result = pcall(connection.call, connection, name, translate(arguments), {timeout = timeout})
+    local done, result = pcall(connection.call, connection, name, arguments, {timeout = timeout})
     if not done then
         return nil, tostring(result)
     end
@@ -104,12 +101,6 @@ function Peer:call(name, arguments, timeout)
 end
 
 local peers = {}
-
---- Lets `translation` replace the arguments of each call, for peers that run the previous version.
----@param translation fun(arguments: any[]): any[]
-function peers.translate_with(translation)
-    translate = translation
-end
 
 -- Keeps a connection to each of `list` ({name, uri, login, password}). `on_change(peer)` is called when a connection
 -- opens and when `peer.is_down` changes. Returns {name -> peer} and a function that ends this.

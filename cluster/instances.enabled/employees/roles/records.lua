@@ -16,9 +16,9 @@ local leadership = require('replicaset.leadership')
 local log = require('log')
 local log_order = require('replicaset.log_order')
 local lua_memory = require('records.write.lua_memory')
+local operations = require('records.operations')
 local outcomes = require('records.storage.outcomes')
 local own_file = require('records.releases.own_file')
-local previous_version = require('records.previous_version')
 local problems = require('records.declaration.problems')
 local process = require('replicaset.process')
 local rebuild = require('records.rebuild.rebuild')
@@ -51,7 +51,7 @@ require('records.operator.release')
 require('records.operator.undo')
 
 local SETTINGS = {
-    access = true, changes = true, idempotency_max_records = true, idempotency_ttl = true, isolation = true, read_own_writes = true,
+    access = true, changes = true, idempotency_max_records = true, idempotency_ttl = true, isolation = true,
     rebuild_min_rows = true, removed_spaces = true, spaces = true,
 }
 local CHANGES = {max_bytes = true, max_rows = true, ttl = true}
@@ -187,7 +187,7 @@ end
 
 -- Returns a problem for each Lua global that another program has taken.
 local function publish_functions()
-    local published, global_problems = globals.publish(previous_version.functions)
+    local published, global_problems = globals.publish(operations.functions)
     running.functions = entries.sorted_keys(published)
     grants.configure(published)
     return global_problems
@@ -266,7 +266,7 @@ function role.apply(config)
     end
 end
 
--- Tarantool 3.4 and later also call this at a shutdown, while the node still accepts writes: they must be recorded.
+-- Tarantool 3 also calls this at a shutdown, while the node still accepts writes: they must be recorded.
 function role.stop()
     if process.is_stopping() then
         return

@@ -1,4 +1,4 @@
-import type { TextTestResults, TextTest } from '../../protocol/changes.js';
+import type { TextTest } from '../../protocol/changes.js';
 import type { TextTester } from '../collated-conditions.js';
 
 /* A text test asks a node whether a string matches conditions under a collation, where the gateway could come to another result. */
@@ -11,19 +11,19 @@ interface TestBatch {
   readonly tests: TextTest[];
   /** The index of each test in `tests`, by the JSON of the test. */
   readonly indexByJson: Map<string, number>;
-  /** The results in the order of `tests`. Resolves to undefined if the node is too old to run tests. */
-  readonly matches: Promise<TextTestResults>;
+  /** The results in the order of `tests`. */
+  readonly matches: Promise<readonly boolean[]>;
   characters: number;
 }
 
 /** Creates a function that runs one test. The tests of one event-loop iteration are sent together, and equal tests only once. */
 export function createBatchingTextTester(
-  send: (tests: readonly TextTest[]) => Promise<TextTestResults>,
+  send: (tests: readonly TextTest[]) => Promise<readonly boolean[]>,
 ): TextTester {
   let openBatch: TestBatch | null = null;
 
   /** Waits for the end of the iteration, during which `tests` is filled, and then sends the tests. */
-  async function sendSoon(tests: readonly TextTest[]): Promise<TextTestResults> {
+  async function sendSoon(tests: readonly TextTest[]): Promise<readonly boolean[]> {
     await new Promise(setImmediate);
     if (openBatch?.tests === tests) openBatch = null;
     return send(tests);
@@ -36,7 +36,7 @@ export function createBatchingTextTester(
     }
     const index = addTest(openBatch, test);
     const matches = await openBatch.matches;
-    return matches?.[index] ?? null;
+    return matches[index] ?? null;
   };
 }
 

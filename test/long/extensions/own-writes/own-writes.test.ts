@@ -106,7 +106,7 @@ const countNotesOfClubs =
   };
 
 describe('custom code', alsoOnTarantool2, () => {
-  const cluster = useCluster({ names: ['only'], adjust: withSettings({ spaces, read_own_writes: true }) });
+  const cluster = useCluster({ names: ['only'], adjust: withSettings({ spaces }) });
   let gateway: GatewayWithTokens;
   let ann: Caller;
   const run = (script: Script<SpaceName>, options?: ScriptOptions) => runScript(ann, script, options);

@@ -11,7 +11,7 @@ import {
 } from '../../../../src/replicaset/errors.js';
 import type { ReadTarget } from '../../../../src/replicaset/replica-set.js';
 import { NodeError, type NodeErrorCode } from '../../../../src/tarantool/errors.js';
-import { minProtocolVersion, upgradeNodesAdvice } from '../../../../src/tarantool/protocol-version.js';
+import { protocolVersion, upgradeNodesAdvice } from '../../../../src/tarantool/protocol-version.js';
 import type { Reply } from '../../../../src/tarantool/reply.js';
 import { FakeCluster } from '../fake-cluster.js';
 import type { FakeCall } from '../fake-node.js';
@@ -232,7 +232,7 @@ describe('a request for the leader', () => {
 
   it('is not sent to a node of the previous protocol, and its error says what to do', async () => {
     await cluster.start(
-      { ...leaderOf('a', 5), protocol: minProtocolVersion },
+      { ...leaderOf('a', 5), protocol: protocolVersion - 1 },
       followerOf('a', 'b', { term: 5 }),
     );
     const called = answering('a');

@@ -1,9 +1,9 @@
 -- The version of the protocol between nodes, gateways and commands. src/tarantool/protocol-version.ts has the same numbers and words,
 -- and explains them.
-local protocol = {VERSION = 2, MINIMUM = 1}
+local protocol = {VERSION = 2, MINIMUM = 2}
 
 -- The release that has the minimum protocol.
-local PREVIOUS_RELEASE = '0.10.0'
+local PREVIOUS_RELEASE = '0.11.0'
 local TOO_OLD = '%s is older than version %s. Upgrade through %s, or stop the cluster first: docs/upgrading.md'
 
 --- Returns the message for a gateway or a command whose protocol is below the minimum.

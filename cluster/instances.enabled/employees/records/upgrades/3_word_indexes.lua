@@ -3,14 +3,13 @@
 local leadership = require('replicaset.leadership')
 local word_indexes = require('records.catalog.word_indexes')
 
-local upgrade = {
-    name = 'refill the word indexes that have missed writes',
-    -- Of a row in `_schema`: {TERM_KEY, term}.
-    TERM_KEY = 'records_words_term',
-}
+local upgrade = {name = 'refill the word indexes that have missed writes'}
+
+-- Of a row in `_schema`: {TERM_KEY, term}.
+local TERM_KEY = 'records_words_term'
 
 local function has_missed_writes()
-    local row = box.space._schema:get(upgrade.TERM_KEY)
+    local row = box.space._schema:get(TERM_KEY)
     local is_current = row ~= nil and leadership.is_latest_or_predecessor(row[2])
     return not is_current and #word_indexes.names() > 0
 end

@@ -32,8 +32,6 @@ local ALL = {
 local KEY = 'records_upgrades'
 
 local is_readable = false
----@type fun()?
-local after_run
 
 local function read_number()
     local row = box.space._schema:get(KEY)
@@ -76,12 +74,6 @@ function upgrades.start()
     refusals.wait_until(can_read_data)
 end
 
---- Sets a function that the leader calls at the start of each check of the schema, once the upgrades are complete.
----@param callback fun()
-function upgrades.on_complete(callback)
-    after_run = callback
-end
-
 --- Runs the upgrades that the data lacks, on the leader. Yields, and raises Tarantool's errors.
 function upgrades.run()
     if not has_data() and read_number() < #ALL then
@@ -91,9 +83,6 @@ function upgrades.run()
         ALL[number].run()
         store_number(number)
         log.info('Upgrade %d of the stored data is done: %s', number, ALL[number].name)
-    end
-    if after_run ~= nil then
-        after_run()
     end
 end
 
