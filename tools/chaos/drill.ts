@@ -60,7 +60,10 @@ export async function runDrill(plan: DrillPlan, run: RunContext, steps: DrillSte
       link: null,
       amount: 0,
     } as const;
-    await injector.inject(planned, leader, (fault) => observeFailover(fault, run, steps));
+    // `prepareKill` returns only the leader of healthy nodes.
+    await injector.inject(planned, { leader, wasHealthy: true }, (fault) =>
+      observeFailover(fault, run, steps),
+    );
 
     setPhase(`waiting until ${leader} replicates again`);
     if (!(await waitForView(run, isHealthy, recoveryTimeoutMs))) {
@@ -129,6 +132,11 @@ export async function checkSurvivors(
   setPhase(`reading the latest employees from the nodes other than ${leader}`);
   const survivors = cluster.names.filter((name) => name !== leader);
   const recent = clients.writers.acknowledged.filter(({ at }) => at <= injectedAt).slice(-recentRows);
+  if (recent.length === 0) {
+    problems.push(`no employee was acknowledged before the failure of ${leader}`);
+    return;
+  }
+
   const isStored = async () => {
     const reads = survivors.flatMap((node) => recent.map(({ id }) => api.salaryOf(id, { node })));
     const outcomes = await Promise.all(reads);

@@ -70,15 +70,24 @@ export async function readFinalState(deps: FinalStateDeps): Promise<FinalState> 
   }
 }
 
-/** The kinds of reads that fail, or miss the counter, on a cluster that has recovered. */
-export async function findBrokenReads(api: EmployeesApi, counterId: number): Promise<readonly string[]> {
-  const broken: string[] = [];
+/** A kind of request that was tried on the recovered cluster. */
+export interface FinalRequest {
+  readonly kind: string;
+  readonly hasWorked: boolean;
+}
+
+/** Tries each kind of read. A read works if it finds the counter. */
+export async function tryReads(api: EmployeesApi, counterId: number): Promise<readonly FinalRequest[]> {
+  const requests: FinalRequest[] = [];
   for (const consistency of ['LEADER', 'LINEARIZABLE', 'REPLICA'] as const) {
     const outcome = await api.salaryOf(counterId, { consistency });
-    if (outcome.kind !== 'ok' || outcome.value === null) broken.push(`${consistency} reads by id`);
-    if ((await api.countOf(counterPosition, { consistency })) !== 1) broken.push(`${consistency} lists`);
+    const count = await api.countOf(counterPosition, { consistency });
+    requests.push(
+      { kind: `${consistency} reads by id`, hasWorked: outcome.kind === 'ok' && outcome.value !== null },
+      { kind: `${consistency} lists`, hasWorked: count === 1 },
+    );
   }
-  return broken;
+  return requests;
 }
 
 /** Compares the gateway's topology with the statuses of the nodes until there is no problem, or the time is up. */

@@ -7,7 +7,7 @@ import { type Shutdown, readOrReport, runCommand } from '../../src/cli/run-comma
 import { type Terminal, openTerminal } from '../../src/base/terminal.js';
 import { assertCanArchive } from '../testkit/archive/commands.js';
 import { type ChaosArguments, parseArguments, usage } from './arguments.js';
-import type { Check } from './checks/check.js';
+import { type Verdict, judge } from './checks/check.js';
 import { withRoomFor } from './drill/ballast.js';
 import { evaluate } from './evaluation.js';
 import { type Target, findBinary, findRunningCluster, startPrivateCluster } from './open-cluster.js';
@@ -82,10 +82,11 @@ async function runTrial(
   if (plan.mode === 'scans')
     terminal.say(`Seed ${plan.seed}, ${plan.durationMs / 60_000} min of scans, in ${directory}`);
   const options = { tarantool, directory, terminal, signal };
-  const checks = await (plan.mode === 'scans'
+  const unjudged = await (plan.mode === 'scans'
     ? runScanTrial(plan, options)
     : runOverloadTrial(plan, options));
-  const passed = checks.every(({ problems }) => problems.length === 0);
+  const checks = unjudged.map(judge);
+  const passed = checks.every(({ hasPassed }) => hasPassed);
   const results = `${JSON.stringify({ mode: plan.mode, passed, checks }, null, 2)}\n`;
   terminal.say(renderChecks(checks, terminal.paint).join('\n'));
   if (json !== null) await writeFile(json, results);
@@ -163,7 +164,7 @@ async function createDirectory(wanted: string | null): Promise<string> {
 async function writeEvidence(
   directory: string,
   { history, faults, feed, archive }: Run,
-  checks: readonly Check[],
+  checks: readonly Verdict[],
 ): Promise<void> {
   const write = (name: string, lines: Iterable<string>) =>
     writeFile(join(directory, name), `${[...lines].join('\n')}\n`);

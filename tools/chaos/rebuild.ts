@@ -54,7 +54,8 @@ export async function killInRebuild(target: Target<PrivateCluster>, context: Cli
       link: null,
       amount: 0,
     } as const;
-    await injector.inject(fault, leader, async (injected) => {
+    // `waitForHealth` precedes each phase.
+    await injector.inject(fault, { leader, wasHealthy: true }, async (injected) => {
       await cluster.waitForLeader({ not: leader });
       injected.replacedAt = await waitFor('the gateway has the new leader', () =>
         context.gateway.findReplacement(injected),
@@ -67,7 +68,7 @@ export async function killInRebuild(target: Target<PrivateCluster>, context: Cli
   }
 
   async function expectSameRows(phase: RebuildPhase): Promise<void> {
-    const errors = (await compareRows(configuration)).filter(({ level }) => level === 'error');
+    const errors = (await compareRows(configuration)).findings.filter(({ level }) => level === 'error');
     if (errors.length > 0) throw new Error(`in "${phase}": ${errors.map(({ text }) => text).join('; ')}`);
   }
 
@@ -82,5 +83,10 @@ export async function killInRebuild(target: Target<PrivateCluster>, context: Cli
     problems.push(getErrorMessage(error));
   }
   signal.throwIfAborted();
-  return { name: 'rebuild', basis: `leaders killed in the phases ${killedIn.join(', ')}`, problems };
+  return {
+    name: 'rebuild',
+    examined: killedIn.length,
+    basis: `leaders killed in the phases ${killedIn.join(', ')}`,
+    problems,
+  };
 }

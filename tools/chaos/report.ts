@@ -1,6 +1,6 @@
 import { type Paint, alignColumns } from '../../src/base/terminal.js';
 import { renderTopology } from '../../src/cli/topology-text.js';
-import type { Check } from './checks/check.js';
+import type { Verdict } from './checks/check.js';
 import type { Pauses, Percentiles, Results } from './results.js';
 import type { Run } from './run.js';
 import { findEvents, renderTimeline } from './timeline.js';
@@ -16,7 +16,7 @@ const loadTitles = {
 } as const;
 
 /** The timeline of a drill, then write gaps, responses and checks. */
-export function renderReport(run: Run, results: Results, checks: readonly Check[], paint: Paint): string {
+export function renderReport(run: Run, results: Results, checks: readonly Verdict[], paint: Paint): string {
   return [
     ...(run.mode === 'drill'
       ? renderDrill(run, results, paint)
@@ -108,18 +108,18 @@ function describeGaps({ pauses, gaps }: Results): string {
 const inMs = ({ p50Ms, p99Ms, worstMs }: Percentiles): string[] =>
   [p50Ms, p99Ms, worstMs].map((ms) => `${ms} ms`);
 
-export function renderChecks(checks: readonly Check[], paint: Paint): string[] {
+export function renderChecks(checks: readonly Verdict[], paint: Paint): string[] {
   const [header = '', ...lines] = renderTable(paint, [
     ['check', '', 'basis'],
-    ...checks.map(({ name, basis, problems }) => [
+    ...checks.map(({ name, basis, problems, hasPassed }) => [
       name,
-      problems.length === 0 ? 'passed' : `${problems.length} problems`,
+      hasPassed ? 'passed' : `${problems.length} problems`,
       basis,
     ]),
   ]);
   return [
     header,
-    ...lines.map((line, index) => (checks[index]?.problems.length === 0 ? line : paint('red', line))),
+    ...lines.map((line, index) => (checks[index]?.hasPassed === true ? line : paint('red', line))),
     ...checks.flatMap(({ name, problems }) =>
       problems.slice(0, shown).map((problem) => paint('red', `  ${name}: ${problem}`)),
     ),

@@ -1,5 +1,5 @@
 import { percentile } from '../testkit/percentile.js';
-import type { Check } from './checks/check.js';
+import type { Verdict } from './checks/check.js';
 import type { InjectedFault } from './faults/injector.js';
 import { listSeries, type Run } from './run.js';
 import type { Load } from './timed-faults.js';
@@ -31,7 +31,7 @@ export interface Pauses extends Percentiles {
 export type Results = ReturnType<typeof summarize>;
 
 /** A run in numbers, for the report and for `--json`. */
-export function summarize(run: Run, checks: readonly Check[]) {
+export function summarize(run: Run, checks: readonly Verdict[]) {
   const { acknowledgedAt, responses } = run.api;
   const gaps = measurePauses(run);
   const writers = listSeries(run).map(({ writer }) => writer);
@@ -39,7 +39,7 @@ export function summarize(run: Run, checks: readonly Check[]) {
   return {
     mode: run.mode,
     engine: run.engine,
-    passed: checks.every(({ problems }) => problems.length === 0),
+    passed: checks.every(({ hasPassed }) => hasPassed),
     faults: summarizeGaps(gaps),
     /** Of all faults, and of the half seconds before them. */
     gaps: percentilesOf(gaps.map(({ gapMs }) => gapMs)),
@@ -57,6 +57,8 @@ export function summarize(run: Run, checks: readonly Check[]) {
     queue: run.counts.buffer,
     /** Number of problems by the name of the check. */
     checks: Object.fromEntries(checks.map(({ name, problems }) => [name, problems.length])),
+    /** What each check has examined, by its name. */
+    examined: Object.fromEntries(checks.map(({ name, examined }) => [name, examined])),
     /** With `--archive`: the acknowledged transfers that the restore of all nodes lacks. */
     missingAfterRestore: run.archive?.missingWrites ?? null,
     remainingRows: run.remainingRows,

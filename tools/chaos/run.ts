@@ -5,27 +5,29 @@ import { DisposeStack } from '../../src/base/dispose-stack.js';
 import { EmployeesApi } from '../testkit/employees-api.js';
 import { GraphQLClient } from '../testkit/graphql-client.js';
 import { History } from '../testkit/history.js';
-import { findLogErrors } from '../testkit/log-errors.js';
 import { PrivateCluster } from '../testkit/private-cluster.js';
 import { SeededRandom } from '../testkit/random.js';
 import { waitFor } from '../testkit/wait-for.js';
 import { WallClocks } from '../testkit/wall-clocks.js';
 import { ArchiveTrial } from './archive/archive-trial.js';
+import { haveAllClientsWorked } from './client-counts.js';
 import { startClients } from './client-pool.js';
 import type { Action } from './checks/action.js';
 import type { Check } from './checks/check.js';
+import { checkNodeErrors } from './checks/check-node-errors.js';
 import { checkSameRows } from './compare-rows.js';
 import { LiveLists } from './clients/live-lists.js';
 import { startLiveQueries } from './clients/live-queries.js';
 import { ClockTrial, gatewayHost } from './clocks/clock-trial.js';
 import { checkSurvivors, type DrillPlan, runDrill } from './drill.js';
 import { type LighterDrills, noLighterDrills, runLighterDrills } from './lighter-drills.js';
-import { findBrokenReads, readFinalState, removeRows } from './final-state.js';
+import { readFinalState, removeRows, tryReads } from './final-state.js';
 import { BurstFaults } from './faults/burst-faults.js';
 import type { InjectedFault } from './faults/injector.js';
+import { listNeededFaults } from './faults/needed-faults.js';
 import { LargeWriteTrial } from './large/large-trial.js';
 import type { Target } from './open-cluster.js';
-import { type SchedulePlan, planFaults, tarantool3Kinds } from './faults/schedule.js';
+import { type PlannedFault, type SchedulePlan, planFaults, tarantool3Kinds } from './faults/schedule.js';
 import { SeparateGateway } from './processes/separate-gateway.js';
 import { killInRebuild } from './rebuild.js';
 import type { RunContext } from './run-context.js';
@@ -62,6 +64,8 @@ interface RunOptions {
 /** Everything that a run has recorded, for the checks and the report. */
 export type Run = Awaited<ReturnType<typeof runFaults>>;
 
+const clientsTimeoutMs = 15_000;
+
 /** Returns the faults of a run by their load. The last are those under all clients. */
 export const listSeries = (run: Run): readonly TimedFaults[] => [...run.lighter.series, run];
 
@@ -87,6 +91,7 @@ export async function runFaults(options: RunOptions) {
     const site: FaultSite = {
       target,
       gateway: served.gateway,
+      client: served.client,
       api: served.createApi(),
       releases,
       signal,
@@ -112,8 +117,10 @@ export async function runFaults(options: RunOptions) {
     injecting = sums?.readDuring(injecting) ?? injecting;
     for (const taskTrial of taskTrials) injecting = taskTrial.disturbDuring(injecting);
     const injected = await (trial?.disturbDuring(injecting) ?? injecting);
+    const isInterrupted = signal.aborted;
     await cluster.restart(...cluster.names);
-    const largeChecks = large === null ? [] : [await large.writes.finish(), large.bursts.checkBackups()];
+    const largeChecks = large === null ? [] : [await large.writes.finish()];
+    const backupChecks = large === null ? [] : [large.bursts.checkBackups()];
     const sumChecks = sums === null ? [] : [await sums.finish()];
     const recovered = await recover(target, load, series);
     const feed = (await liveLists?.finish(served.createApi())) ?? null;
@@ -123,7 +130,9 @@ export async function runFaults(options: RunOptions) {
     const comparison = await checkSameRows(target);
     const archive = (await trial?.finish((phase) => showProgress(options, () => phase))) ?? null;
     await releases.releaseAll();
-    const { history, clients, api } = load;
+    const { history, clients, api, isPrivate } = load;
+    const plannedFaults: readonly PlannedFault[] = plan.mode === 'chaos' ? planFaults(plan) : [];
+    const scope = { mode: plan.mode, isPrivate, plannedFaults, isInterrupted };
     const atEnd = {
       ...recovered,
       lighter,
@@ -132,12 +141,13 @@ export async function runFaults(options: RunOptions) {
       counts,
       taskChecks,
       largeChecks,
+      backupChecks,
       sumChecks,
       comparison,
       archive,
       remainingRows,
     };
-    return { mode: plan.mode, history, clients, api, ...injected, ...atEnd };
+    return { ...scope, history, clients, api, ...injected, ...atEnd };
   } finally {
     await releases.releaseAll();
   }
@@ -190,6 +200,11 @@ async function startLoad({ plan, target }: RunOptions, served: Served, releases:
     await stopClients();
     await clients.unsubscribe((await gateway.readView()).leader);
   });
+  // Even the shortest run must give each check something to examine. The checks report a client that has achieved nothing.
+  const haveWorked = () => haveAllClientsWorked({ history, clients }, { isPrivate });
+  await waitFor('all clients have worked', haveWorked, { timeoutMs: clientsTimeoutMs }).catch(
+    () => undefined,
+  );
   return { gateway, client, api, history, isPrivate, clients, stopClients };
 }
 
@@ -266,9 +281,9 @@ async function recover({ cluster, configuration }: Target, load: Clients, series
   const [timed] = await Promise.all([series.finish(), load.stopClients()]);
   const endedAt = performance.now();
   const finalState = await readFinalState({ ...load, cluster, recoveredAt, requestTimeoutMs });
-  const brokenRequests = [
-    ...(hasWrites ? [] : ['writes']),
-    ...(await findBrokenReads(load.api, clients.counterId)),
+  const finalRequests = [
+    { kind: 'writes', hasWorked: hasWrites },
+    ...(await tryReads(load.api, clients.counterId)),
   ];
   await clients.unsubscribe(finalState.kind === 'read' ? finalState.topology.leader : null);
   const { clusterName, view, elections } = await gateway.readState();
@@ -280,11 +295,8 @@ async function recover({ cluster, configuration }: Target, load: Clients, series
     endedAt,
     requestTimeoutMs,
     finalState,
-    /** The kinds of requests that fail after the recovery. */
-    brokenRequests,
-    /** Nodes that exited without a signal from the run. */
-    deaths: cluster.deaths,
-    logErrors: await findLogErrors(cluster.directory, cluster.names),
+    finalRequests,
+    nodeErrors: await checkNodeErrors(cluster),
     elections,
   };
 }
@@ -305,16 +317,22 @@ async function runSchedule(plan: SchedulePlan, context: RunContext): Promise<voi
   setPhase(() => `${countSecondsLeft()} s left; ${injector.injected.length} faults`);
   let lastEndMs = 0;
   await injector.findLeader();
-  for (const fault of planFaults(plan)) {
+  const faults = planFaults(plan);
+  const neededFaults = listNeededFaults(faults);
+  for (const fault of faults) {
     await delay(fault.at - lastEndMs, undefined, { signal });
     lastEndMs = fault.at + fault.durationMs;
-    if (!tarantool3Kinds.includes(fault.kind)) await injector.checkHealth();
-    else if (!(await injector.waitForHealth())) {
+    const needsHealth = tarantool3Kinds.includes(fault.kind);
+    const waitsForHealth = needsHealth || neededFaults.includes(fault);
+    const wasHealthy = await (waitsForHealth ? injector.waitForHealth() : injector.checkHealth());
+    if (needsHealth && !wasHealthy) {
       context.problems.push(`the nodes have not recovered before fault ${fault.number}`);
       return;
     }
-    if (performance.now() >= endsAt) return;
-    await injector.inject(fault, await injector.findLeader(), (injected) => observeFault(injected, context));
+    const isNeededFaultLeft = neededFaults.some(({ number }) => number >= fault.number);
+    if (performance.now() >= endsAt && !isNeededFaultLeft) return;
+    const leader = await injector.findLeader();
+    await injector.inject(fault, { leader, wasHealthy }, (injected) => observeFault(injected, context));
   }
   await delay(Math.max(0, endsAt - performance.now()), undefined, { signal });
 }

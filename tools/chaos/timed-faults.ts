@@ -1,5 +1,9 @@
 import type { DisposeStack } from '../../src/base/dispose-stack.js';
 import type { EmployeesApi } from '../testkit/employees-api.js';
+import type { GraphQLClient } from '../testkit/graphql-client.js';
+import { waitFor } from '../testkit/wait-for.js';
+import type { ReceivedEvent } from './checks/check-subscribers.js';
+import { SubscriptionRecorder } from './clients/subscription-recorder.js';
 import type { BurstFaults } from './faults/burst-faults.js';
 import { Injector } from './faults/injector.js';
 import type { Target } from './open-cluster.js';
@@ -15,6 +19,7 @@ const phasePrefixes = { light: 'one light writer: ', half: 'half of the capacity
 export interface FaultSite {
   readonly target: Target;
   readonly gateway: SeparateGateway;
+  readonly client: GraphQLClient;
   /** For rows and requests that do not count as those of the clients. */
   readonly api: EmployeesApi;
   readonly releases: DisposeStack;
@@ -26,15 +31,39 @@ export interface FaultSite {
 
 export type TimedFaults = Awaited<ReturnType<FaultSeries['finish']>>;
 
-/** Faults under one load, with a writer that times them. */
+/** Ends the subscription, and resolves to its events. Idempotent. */
+type Unsubscribe = () => Promise<readonly ReceivedEvent[]>;
+
+/** Resolves when the subscription has its first event, so that no later change of the leader is missed. */
+async function subscribeToLeadership({ client, releases }: FaultSite): Promise<Unsubscribe> {
+  const subscriber = new SubscriptionRecorder('subscriber of the faults', client);
+  const ended = new AbortController();
+  const running = subscriber.run(ended.signal, null);
+  const unsubscribe = async () => {
+    ended.abort();
+    await running;
+    return subscriber.subscriptions.flat();
+  };
+  releases.push(async () => void (await unsubscribe()));
+  await waitFor('the subscriber has its first event', () => subscriber.subscriptions.flat().length > 0);
+  return unsubscribe;
+}
+
+interface SeriesParts extends Pick<RunContext, 'writer' | 'injector'> {
+  readonly unsubscribe: Unsubscribe;
+}
+
+/** Faults under one load, with a writer that times them, and a subscriber that records the changes of the leader. */
 export class FaultSeries {
   readonly #load: Load;
   readonly #events: TimelineEvent[] = [];
+  readonly #unsubscribe: Unsubscribe;
   readonly context: RunContext;
 
-  private constructor(load: Load, site: FaultSite, parts: Pick<RunContext, 'writer' | 'injector'>) {
+  private constructor(load: Load, site: FaultSite, { unsubscribe, ...parts }: SeriesParts) {
     const { target, gateway, signal, showProgress } = site;
     this.#load = load;
+    this.#unsubscribe = unsubscribe;
     this.context = {
       ...parts,
       cluster: target.cluster,
@@ -54,7 +83,8 @@ export class FaultSeries {
     const { cluster, configuration } = site.target;
     const { requestTimeoutMs } = configuration.settings;
     const writer = await TimedWriter.start({ ...site, url: site.gateway.url, requestTimeoutMs });
-    return new FaultSeries(load, site, { writer, injector: new Injector(cluster, bursts) });
+    const unsubscribe = await subscribeToLeadership(site);
+    return new FaultSeries(load, site, { writer, injector: new Injector(cluster, bursts), unsubscribe });
   }
 
   /** Runs a schedule until its end, or until the signal. */
@@ -74,6 +104,7 @@ export class FaultSeries {
       load: this.#load,
       faults: injector.injected,
       writer: await writer.finish(),
+      leadershipEvents: await this.#unsubscribe(),
       events,
       problems,
       degradedView,

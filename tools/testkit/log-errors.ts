@@ -21,12 +21,18 @@ const luaError =
 const corruptedQueue = /already processed range/;
 const repair = /Restarting to recover the synchronous queue/;
 
+const getLogPath = (directory: string, name: string): string => join(directory, 'data', name, 'node.log');
+
+/** Counts the nodes whose log `findLogErrors` can read. */
+export const countLogs = (directory: string, names: readonly string[]): number =>
+  names.filter((name) => existsSync(getLogPath(directory, name))).length;
+
 /** Reads the logs of a private cluster; those of an operator's cluster (null) are not known. */
 export async function findLogErrors(directory: string | null, names: readonly string[]): Promise<LogErrors> {
   if (directory === null) return { lines: [], repairs: 0 };
   const found = await Promise.all(
     names.map(async (name) => {
-      const path = join(directory, 'data', name, 'node.log');
+      const path = getLogPath(directory, name);
       const { lines, repairs } = readLog(existsSync(path) ? await readFile(path, 'utf8') : '');
       return { lines: lines.map((line) => `${name}: ${line}`), repairs };
     }),

@@ -57,6 +57,7 @@ describe('npm run drill without a cluster', () => {
       mode: 'drill',
       passed: true,
       failedRequests: 0,
+      examined: { failover: 2, leadership: 2 },
       faults: [{ fault: 'kill leader', count: 1 }],
       pauses: [
         { load: 'light', count: 1 },
@@ -104,6 +105,8 @@ describe('npm run drill beside npm start', () => {
     expect(await run.exit(), run.output).toBe(0);
     expect(run.output).toMatch(/Using the 3 nodes of .+/);
     expect(run.output).toMatch(passed);
+    expect(run.output).toMatch(/\nleadership +passed +cause of 2 losses/);
+    expect(run.output).not.toContain('\nreferences');
     expect(launcher.output).toMatch(/instance00\d \(process \d+\) was ended by SIGKILL/);
     expect(launcher.output).toMatch(/Started instance00\d \(process \d+\)/);
     expect(await place.query(dataAndTopology)).toEqual({

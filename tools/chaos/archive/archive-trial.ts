@@ -102,6 +102,7 @@ export class ArchiveTrial {
     const wrongEnd = missingWrites === null ? null : await archive.waitForRefusal();
     const archiveCheck = {
       name: 'archive',
+      examined: archive.kills,
       basis: `no gap and no exit across ${archive.kills} SIGKILLs; refuses the restored cluster`,
       problems: [...exits, ...(await archive.readGaps()), ...(wrongEnd === null ? [] : [wrongEnd])],
     };
@@ -140,9 +141,14 @@ export class ArchiveTrial {
           .map(([space, digest]) => `${space} had ${digest}, but is restored as ${digests[space]}`),
       ];
       const basis = `${missingWrites} of ${acknowledged} acknowledged transfers are missing after the restore; rows of ${Object.keys(digests).length} other spaces`;
-      return { check: { name, basis, problems }, missingWrites };
+      return { check: { name, examined: acknowledged, basis, problems }, missingWrites };
     } catch (error) {
-      const check = { name, basis: 'restore and start of all nodes', problems: [getErrorMessage(error)] };
+      const check = {
+        name,
+        examined: 0,
+        basis: 'restore and start of all nodes',
+        problems: [getErrorMessage(error)],
+      };
       return { check, missingWrites: null };
     }
   }
@@ -151,18 +157,23 @@ export class ArchiveTrial {
     const { site, seed, baseTimeMs } = this.#deps;
     const random = new SeededRandom(seed);
     const problems: string[] = [];
+    let restoredTransfers = 0;
     for (let number = 1; number <= momentCount; number += 1) {
       setPhase(`restoring moment ${number} of ${momentCount}`);
       const timeMs = random.between(baseTimeMs, this.#faultsEndedAt);
       const wanted = { folder: getArchiveFolder(site), moment: { kind: 'time', timeMs } } as const;
       const found = await evaluateInArchive(site, wanted, ledgerExpression).then(
-        (ledger) => checkMoment(history, storedLedgerSchema.parse(ledger), timeMs),
+        (value) => {
+          const ledger = storedLedgerSchema.parse(value);
+          restoredTransfers += ledger.numbers.length;
+          return checkMoment(history, ledger, timeMs);
+        },
         (error: unknown) => [getErrorMessage(error)],
       );
       for (const problem of found) problems.push(`--at ${new Date(timeMs).toISOString()}: ${problem}`);
     }
     const seconds = Math.round((this.#faultsEndedAt - baseTimeMs) / 1_000);
     const basis = `${momentCount} restores to random moments of ${seconds} s, ${history.committed.size} transfers`;
-    return { name: 'moments', basis, problems };
+    return { name: 'moments', examined: restoredTransfers, basis, problems };
   }
 }

@@ -32,7 +32,7 @@ export class KilledArchive {
     return this.#exits;
   }
 
-  /** Resolves after the signal, when the command has been started for the last time. */
+  /** Resolves after the signal, when the command has been started for the last time. Even the shortest run gets one kill. */
   async killRepeatedly(random: SeededRandom, signal: AbortSignal): Promise<void> {
     // A delay rejects only at the signal.
     const pause = (ms: number) => delay(ms, undefined, { signal }).catch(() => {});
@@ -41,7 +41,7 @@ export class KilledArchive {
       if (this.#process.hasExited()) {
         this.#exits.push(await this.#describeExit());
       } else {
-        if (signal.aborted) return;
+        if (signal.aborted && this.#kills > 0) return;
         await this.stop();
         this.#kills += 1;
       }

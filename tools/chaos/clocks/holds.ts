@@ -78,5 +78,10 @@ export function checkTimes(record: HoldRecord): Check {
     previousMs = runMs;
   }
   const basis = `${stepCount} steps; ${holdTimesMs.length} expiries and delayed tasks, ${runsMs.length} scheduled runs`;
-  return { name: 'clocks', basis, problems };
+  return {
+    name: 'clocks',
+    examined: Math.min(stepCount, holdTimesMs.length, runsMs.length),
+    basis,
+    problems,
+  };
 }

@@ -73,6 +73,7 @@ export class HalfLoad {
     }
     return {
       name: 'half load',
+      examined: arrivals.length,
       basis: `${arrivals.length} increments, ${this.#perSecond} a second during the faults: half of the measured capacity`,
       problems: [
         ...(sum === arrivals.length ? [] : [`the rows have ${sum} increments`]),

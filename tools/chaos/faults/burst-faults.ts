@@ -85,6 +85,7 @@ export class BurstFaults {
   checkBackups(): Check {
     return {
       name: 'backups',
+      examined: this.#backupCount,
       basis: `${this.#backupCount} verified backups during bursts`,
       problems: this.#backupProblems,
     };

@@ -1,15 +1,15 @@
-import { burstKinds, type FaultKind } from './schedule.js';
+import { isExaminedBy } from './needed-faults.js';
+import type { FaultKind } from './schedule.js';
 import type { WriteGap } from './write-gaps.js';
 
 /** A starved leader is replaced within 4 s, and every other fault costs less. */
 const maxGapMs = 4_000;
 
-const faultsOfMajority: readonly FaultKind[] = ['killall', 'throttle-all', ...burstKinds];
 const sicknesses: readonly FaultKind[] = ['hang-disk', 'slow-disk', 'throttle'];
 
 /** True if the fault has left a healthy majority, which must go on writing. */
 export const leavesMajority = ({ fault }: WriteGap): boolean =>
-  fault.wasHealthy && !faultsOfMajority.includes(fault.planned.kind);
+  fault.wasHealthy && isExaminedBy.progress(fault.planned);
 
 /** Returns the faults that stopped writes although a majority was healthy, and the sick leaders that stayed. */
 export function* checkProgress(gaps: readonly WriteGap[]): Generator<string> {

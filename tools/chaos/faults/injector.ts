@@ -48,7 +48,6 @@ export class Injector {
   readonly #bursts: BurstFaults | null;
   readonly #injected: InjectedFault[] = [];
   #lastLeader = '';
-  #isHealthy = false;
 
   /** `bursts` is null if the run has no large writes. */
   constructor(cluster: TargetCluster, bursts: BurstFaults | null) {
@@ -75,14 +74,14 @@ export class Injector {
     return waitFor('all nodes are healthy', () => this.checkHealth(), options).catch(() => false);
   }
 
-  /** Resolves to true if all nodes are healthy and replicate. The next fault records the result. */
+  /** Resolves to true if all nodes are healthy and replicate. */
   async checkHealth(): Promise<boolean> {
     const statuses = await this.#cluster.truth();
-    this.#isHealthy =
+    return (
       statuses.length === this.#cluster.names.length &&
       statuses.some(({ writable }) => writable) &&
-      statuses.every((status) => checkReplication(status).length === 0 && !status.health?.sickness);
-    return this.#isHealthy;
+      statuses.every((status) => checkReplication(status).length === 0 && !status.health?.sickness)
+    );
   }
 
   /**
@@ -91,7 +90,7 @@ export class Injector {
    */
   async inject(
     planned: PlannedFault,
-    leader: string,
+    { leader, wasHealthy }: Pick<InjectedFault, 'leader' | 'wasHealthy'>,
     during: (fault: InjectedFault) => Promise<unknown>,
   ): Promise<InjectedFault> {
     const { target, apply, recover } = this.#prepare(planned, leader);
@@ -104,7 +103,7 @@ export class Injector {
       reelectedAt: null,
       recoveredAt: null,
       replacedAt: null,
-      wasHealthy: this.#isHealthy,
+      wasHealthy,
     };
     this.#injected.push(fault);
     const applied = apply();

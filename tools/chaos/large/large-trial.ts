@@ -115,6 +115,7 @@ export class LargeWriteTrial {
     const problems = await findProblems().catch((error: unknown) => [String(error)]);
     return {
       name: 'large writes',
+      examined: receipts.length,
       basis: `${this.#burstCount} bursts, ${this.#crateCount} crates, ${receipts.length} transactions on each node; ${this.#client.repeatedCount} requests repeated`,
       problems: [...this.#problems, ...problems],
     };

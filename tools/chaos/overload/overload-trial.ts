@@ -2,7 +2,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { percentile } from '../../testkit/percentile.js';
 import type { Check } from '../checks/check.js';
-import { checkNodeErrors, type TrialOptions } from '../trials/trial.js';
+import { checkNodeErrors } from '../checks/check-node-errors.js';
+import type { TrialOptions } from '../trials/trial.js';
 import {
   type DisturbanceName,
   disturbances,
@@ -13,7 +14,7 @@ import {
 import { readLastSaleId, readSaleNumbers, type Site, startSite, waitForTasks } from './site.js';
 import { Traffic } from '../../testkit/traffic.js';
 import { calmSeconds, findRecovery, findWrongWrites, listLatencies } from './verdicts.js';
-import { type WorkloadName, workloads } from './workloads.js';
+import { type WorkloadName, readingWorkloads, workloads } from './workloads.js';
 
 export interface OverloadPlan {
   readonly mode: 'overload';
@@ -68,7 +69,10 @@ async function tryWorkload(name: WorkloadName, trial: Trial): Promise<readonly C
     const usualMs = await measureUsualLatency(traffic);
     const load = `${Math.round(perSecond)} requests/s, usual p90 ${formatLatency(usualMs)} ms`;
     terminal.say(`${name}: ${load}`);
-    if (usualMs === Infinity) return [{ name, basis: load, problems: ['overloaded without a disturbance'] }];
+    if (usualMs === Infinity) {
+      const problems = ['overloaded without a disturbance'];
+      return [{ name, examined: traffic.arrivals.length, basis: load, problems }];
+    }
 
     const scene = { ...trial, traffic, perSecond };
     for (const disturbance of plan.disturbances) {
@@ -81,7 +85,8 @@ async function tryWorkload(name: WorkloadName, trial: Trial): Promise<readonly C
       const outcome =
         seconds === null ? `not recovered in ${maxWatchedSeconds} s` : `recovered after ${seconds} s`;
       const problems = seconds !== null && seconds <= allowedSeconds ? [] : [outcome];
-      checks.push({ name: `${name}, ${disturbance}`, basis: `${outcome}; ${load}`, problems });
+      const examined = latencies.filter((latencyMs) => latencyMs < Infinity).length;
+      checks.push({ name: `${name}, ${disturbance}`, examined, basis: `${outcome}; ${load}`, problems });
     }
   } finally {
     await traffic.stop();
@@ -90,9 +95,12 @@ async function tryWorkload(name: WorkloadName, trial: Trial): Promise<readonly C
   await waitForTasks(trial);
   const numbers = await readSaleNumbers(trial, lastSaleId);
   const failures = Array.from(traffic.failures, ([code, count]) => `${count} ${code}`).join(', ');
-  const basis = `${numbers.length} stored; failed attempts: ${failures || 'none'}`;
+  const kind = readingWorkloads.includes(name) ? 'reads' : 'writes';
+  const answered = traffic.arrivals.filter(({ latencyMs }) => latencyMs < Infinity);
+  const examined = answered.filter(({ isWrite }) => isWrite === (kind === 'writes')).length;
+  const basis = `${examined} ${kind} succeeded, ${numbers.length} stored; failed attempts: ${failures || 'none'}`;
   const problems = [...findWrongWrites(traffic.arrivals, numbers), ...traffic.problems];
-  return [...checks, { name: `${name}, writes`, basis, problems }];
+  return [...checks, { name: `${name}, ${kind}`, examined, basis, problems }];
 }
 
 const formatLatency = (ms: number): string => (ms === Infinity ? '-' : ms.toFixed(0));

@@ -92,6 +92,9 @@ export const workloadNames = [
 ] as const;
 export type WorkloadName = (typeof workloadNames)[number];
 
+/** The workloads without any write. */
+export const readingWorkloads: readonly WorkloadName[] = ['queries'];
+
 export const workloads: Readonly<Record<WorkloadName, Workload>> = {
   plain: { saturatingClients: 64, createRequest: readOrWrite },
   queries: { saturatingClients: 64, createRequest: askForQuote },

@@ -5,7 +5,8 @@ import { percentile } from '../../testkit/percentile.js';
 import { SeededRandom } from '../../testkit/random.js';
 import { repeatUntilAborted } from '../../testkit/repeat-until-aborted.js';
 import type { Check } from '../checks/check.js';
-import { checkNodeErrors, type TrialOptions } from '../trials/trial.js';
+import { checkNodeErrors } from '../checks/check-node-errors.js';
+import type { TrialOptions } from '../trials/trial.js';
 import { itemsPerOwner } from './dataset.js';
 import { Disturbances } from './disturbances.js';
 import { type Outcome, Scanner, scanKinds } from './scanner.js';
@@ -83,10 +84,13 @@ async function runActivities(
     const timesMs: number[] = [];
     const problems: string[] = [];
     let skipped = 0;
+    let empty = 0;
     await repeatUntilAborted(signal, pauseMs, async () => {
       const startedAt = performance.now();
       try {
-        if ((await step()) === 'skipped') skipped += 1;
+        const outcome = await step();
+        if (outcome === 'skipped') skipped += 1;
+        else if (outcome === 'empty') empty += 1;
         else timesMs.push(performance.now() - startedAt);
       } catch (error) {
         // Ctrl-C kills a running release.
@@ -96,11 +100,11 @@ async function runActivities(
         if (problems.length === maxProblems) end.abort();
       }
     });
-    if (timesMs.length === 0) problems.push('no attempt has succeeded');
     const medianMs = Math.round(percentile(timesMs, 0.5));
     return {
       name,
-      basis: `${timesMs.length} succeeded, p50 ${medianMs} ms; ${skipped} skipped for a release`,
+      examined: timesMs.length,
+      basis: `${timesMs.length} succeeded, p50 ${medianMs} ms; ${skipped} skipped for a release${empty === 0 ? '' : `; ${empty} more had no stable row`}`,
       problems,
     };
   }

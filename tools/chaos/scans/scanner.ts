@@ -26,8 +26,8 @@ import { type Caller, type Site, ask, timeoutMs, toLiteral } from './site.js';
 export const scanKinds = ['counts', 'sums', 'groups', 'pages', 'exports'] as const;
 type ScanKind = (typeof scanKinds)[number];
 
-/** `skipped`: a release has legitimately interfered, so nothing was checked. */
-export type Outcome = 'passed' | 'skipped';
+/** `skipped`: a release has legitimately interfered, so nothing was checked. `empty`: no stable row matches, so the result proves little. */
+export type Outcome = 'passed' | 'empty' | 'skipped';
 
 interface Condition {
   readonly filter: object;
@@ -75,8 +75,9 @@ export class Scanner {
     const { schemaVersion, hasExtraField } = this.#disturbances;
     const usesExtraField = hasExtraField && this.#random.next() < 0.25;
     const scan = this.#planScan(kind, usesExtraField ? [byExtraField] : []);
-    const problem = await this.#check(kind, scan).catch((error: unknown) => error);
-    if (problem === null) return 'passed';
+    const expected = this.#stableItems.filter(scan.matches);
+    const problem = await this.#check(kind, scan, expected).catch((error: unknown) => error);
+    if (problem === null) return expected.length === 0 ? 'empty' : 'passed';
 
     const hasMetRelease = schemaVersion === null || schemaVersion !== this.#disturbances.schemaVersion;
     if (problem instanceof BrokenExportError && hasMetRelease) return 'skipped';
@@ -115,8 +116,7 @@ export class Scanner {
     };
   }
 
-  async #check(kind: ScanKind, scan: Scan): Promise<string | null> {
-    const expected = this.#stableItems.filter(scan.matches);
+  async #check(kind: ScanKind, scan: Scan, expected: readonly Item[]): Promise<string | null> {
     if (kind === 'pages') return this.#checkPage(scan, expected);
     if (kind === 'exports') return this.#checkExport(scan, expected);
     if (kind === 'groups')

@@ -101,6 +101,7 @@ export class SumTrial {
     const { transfers, sums, exports } = this.#counts;
     return {
       name: 'one moment',
+      examined: Math.min(sums, exports, transfers),
       basis: `${sums} sums and ${exports} exports of ${jarCount} rows, during ${transfers} transfers`,
       problems: this.#problems,
     };

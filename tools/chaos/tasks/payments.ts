@@ -73,11 +73,13 @@ export function checkPayments(record: PaymentRecord, state: z.infer<typeof payme
   return [
     {
       name: 'task writes',
+      examined: 2 * orderCount,
       basis: `${2 * orderCount} tasks, each once; ${disturbances}`,
       problems: writeProblems,
     },
     {
       name: 'task calls',
+      examined: orderCount,
       basis: `${calls.size} payments, ${repeatedCalls} repeated calls`,
       problems: callProblems,
     },

@@ -21,7 +21,7 @@ test(
       await keepLogs(directory);
       await rm(directory, { recursive: true, force: true });
     });
-    const { archive, faults, logErrors } = await runFaults({
+    const { archive, faults, nodeErrors } = await runFaults({
       plan: {
         mode: 'chaos',
         seed: 5,
@@ -39,7 +39,7 @@ test(
       signal: new AbortController().signal,
     });
 
-    expect(archive?.checks).toEqual([
+    expect(archive?.checks).toMatchObject([
       { name: 'archive', basis: expect.stringMatching(/across [1-9]\d* SIGKILLs/), problems: [] },
       { name: 'moments', basis: expect.stringMatching(/^20 restores .+ \d{2,} transfers/), problems: [] },
       { name: 'all nodes lost', basis: expect.stringMatching(/^\d+ of \d{2,} acknowledged/), problems: [] },
@@ -48,7 +48,7 @@ test(
       'is the archive of another cluster',
     );
     expect(faults.map(({ planned }) => planned.victim)).toContain('leader');
-    expect(logErrors.lines).toEqual([]);
+    expect(nodeErrors.problems).toEqual([]);
     await annotate(`All nodes destroyed: ${archive?.missingWrites} transfers are missing`);
   },
 );

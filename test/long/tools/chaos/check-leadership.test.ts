@@ -27,3 +27,13 @@ test('the check of leadership finds a wrong cause, and a time that is too short'
     'fault 1 (freeze a): 0 ms without a leader, but the writer has waited for 1000 ms',
   ]);
 });
+
+test('the cause is also checked if the longest pause of the writer comes after the election', () => {
+  const fault = injected(1_000, {}, { recoveredAt: 2_500 });
+  const events = [
+    received(0, { sequence: 1, kind: 'CURRENT', term: 5, leader: 'a' }),
+    received(1_010, { sequence: 3, kind: 'ELECTED', term: 6, leader: 'b', cause: 'SILENT', leaderlessMs: 9 }),
+  ];
+  const explained = explainFaults(measureWriteGaps([fault], [1_012, 2_900], 3_000), events);
+  expect([...checkExplanations(explained)]).toEqual(['fault 1 (kill a): the cause is SILENT']);
+});

@@ -1,3 +1,4 @@
+import { vi } from 'vitest';
 import type { StoredShop } from '../../../../tools/chaos/checks/check-shop.js';
 import type { ReceivedEvent } from '../../../../tools/chaos/checks/check-subscribers.js';
 import { Batches } from '../../../../tools/chaos/clients/batches.js';
@@ -55,13 +56,28 @@ export interface FixtureOptions {
   readonly shops?: ReadonlyMap<string, StoredShop>;
   /** Codes of responses that are not ok. */
   readonly errors?: readonly string[];
+  /** True if no client has sent anything. */
+  readonly isIdle?: boolean;
 }
 
 const ok: Outcome = { kind: 'ok', value: 1 };
 
-/** A drill: `a` is killed at 10,000 ms and `b` elected 14 ms later. Everything is as it must be, unless the options differ. */
+const otherActions: readonly Action[] = [
+  { workload: 'register', register: 'register', step: { kind: 'write', value: 1 } },
+  { workload: 'register', register: 'register', step: { kind: 'read' } },
+  { workload: 'counter', counter: 'counter' },
+  { workload: 'batch', name: 'batch', size: 1 },
+];
+/** The effects of `otherActions`. */
+const otherRows = [
+  { id: 101, name: 'register', position: 'Register', salary: 1 },
+  { id: 102, name: 'counter', position: 'Counter', salary: 1 },
+  { id: 103, name: 'in the batch', position: 'batch', salary: 1 },
+];
+
+/** A drill on the nodes of an operator: `a` is killed at 10,000 ms and `b` elected 14 ms later. All is right, unless the options differ. */
 export async function createRun(options: FixtureOptions = {}, changes: Partial<Run> = {}): Promise<Run> {
-  const { adds = { one: ok, two: ok }, errors = [] } = options;
+  const { isIdle = false, adds = isIdle ? {} : { one: ok, two: ok }, errors = [] } = options;
   const rows = options.rows ?? { a: Object.keys(adds), b: Object.keys(adds), c: Object.keys(adds) };
   const client = new GraphQLClient('http://127.0.0.1:1');
   client.ask = async () => {
@@ -78,13 +94,24 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
   for (const [name, outcome] of Object.entries(adds))
     history.begin('writer', { workload: 'add', name })(outcome);
   const context = { api, history, random: () => 0, signal: AbortSignal.abort() };
+  const clients = {
+    writers: new Writers(context),
+    registers: new Registers(context),
+    batches: new Batches(context),
+  };
+  if (!isIdle) {
+    await api.salaryOf(1, { consistency: 'LEADER' });
+    vi.spyOn(clients.writers, 'reads', 'get').mockReturnValue(1);
+    clients.batches.reads.push({ name: 'batch', found: 1, invokedAt: 2, source: 'leader' });
+    for (const action of otherActions) history.begin('client', action)(ok);
+  }
   const subscriber = new SubscriptionRecorder('subscriber', client);
   const events: readonly ReceivedEvent[] = [
     received(8_900, { sequence: 1, kind: 'CURRENT', term: 6, leader: 'a' }),
     received(10_001, { sequence: 2, kind: 'LOST', term: 6, leader: null, cause: 'DIED' }),
     received(10_014, { sequence: 3, kind: 'ELECTED', term: 7, leader: 'b', cause: 'DIED', leaderlessMs: 14 }),
   ];
-  subscriber.subscriptions.push([...events]);
+  if (!isIdle) subscriber.subscriptions.push([...events]);
   const none = {
     refused: 0,
     waitingBytes: 0,
@@ -97,8 +124,17 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
   };
   return {
     mode: 'drill',
+    isPrivate: false,
+    isInterrupted: false,
+    plannedFaults: [],
     load: 'clients',
-    writer: { writes: [], endedAt: 12_800, failedRequests: 0, problems: [] },
+    leadershipEvents: events,
+    writer: {
+      writes: [{ sentAt: 1, answeredAt: 2, outcome: ok }],
+      endedAt: 12_800,
+      failedRequests: 0,
+      problems: [],
+    },
     lighter: { series: [], limitsMs: [], checks: [], megabytes: 0 },
     clusterName: 'replicaset001',
     engine: 'Tarantool 3.3.0',
@@ -108,11 +144,9 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
     degradedView: null,
     history,
     clients: {
-      writers: new Writers(context),
-      registers: new Registers(context),
-      batches: new Batches(context),
+      ...clients,
       counterId: 1,
-      subscribers: [subscriber],
+      subscribers: isIdle ? [] : [subscriber],
       finished: Promise.resolve(),
       waitForWrites: async () => true,
       unsubscribe: async () => undefined,
@@ -125,7 +159,10 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
       rows: new Map(
         Object.entries(rows).map(([node, names]) => [
           node,
-          names.map((name, id) => ({ id, name, position: 'Added', salary: 1 })),
+          [
+            ...names.map((name, id) => ({ id, name, position: 'Added', salary: 1 })),
+            ...(isIdle ? [] : otherRows),
+          ],
         ]),
       ),
       references: options.references ?? new Map(),
@@ -142,14 +179,14 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
     rebuildChecks: [],
     taskChecks: [],
     largeChecks: [],
+    backupChecks: [],
     sumChecks: [],
-    comparison: { name: 'same rows', basis: '3 nodes have the same rows', problems: [] },
+    comparison: { name: 'same rows', examined: 5, basis: '3 nodes have the same rows', problems: [] },
     archive: null,
     liveQueries: [],
     elections: 1,
-    brokenRequests: [],
-    deaths: [],
-    logErrors: { lines: [], repairs: 0 },
+    finalRequests: [{ kind: 'writes', hasWorked: true }],
+    nodeErrors: { name: 'node errors', examined: 0, basis: '', problems: [] },
     remainingRows: 0,
     ...changes,
   };
