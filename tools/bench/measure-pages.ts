@@ -9,7 +9,7 @@ import { generateTables, pickUsualVisit, usualOrgCount } from './pages/dataset.j
 import { startLoadedGateway } from './pages/gateway.js';
 import { measureLargeAccounts } from './pages/large-accounts.js';
 import { measureOverload } from './pages/overload.js';
-import { compareData } from './pages/peer/compare-data.js';
+import { checkRows, compareData } from './pages/peer/compare-data.js';
 import { startPeer } from './pages/peer/postgraphile.js';
 import { preparePeerPrograms } from './pages/peer/programs.js';
 import type { PageName } from './pages/queries.js';
@@ -59,7 +59,8 @@ async function measureBesidePeer(plan: PagesPlan, options: ClusterOptions, outpu
 
 async function measureAlone(plan: PagesPlan, options: ClusterOptions, output: Output): Promise<string> {
   const gateway = await startLoadedGateway(generateTables(usualOrgCount), options, output);
-  return renderPages(await runRounds([gateway], plan, output));
+  const checkPage = (page: PageName) => checkRows(page, gateway);
+  return renderPages(await runRounds([gateway], { ...plan, checkPage }, output));
 }
 
 async function measureGrowth(plan: PagesPlan, options: ClusterOptions, output: Output): Promise<string> {
@@ -71,7 +72,11 @@ async function measureGrowth(plan: PagesPlan, options: ClusterOptions, output: O
   }
   const grown = await startWith(10 * usualOrgCount);
   const usual = await startWith(usualOrgCount);
-  return renderComparison(await runRounds([usual, grown], plan, output), usual.target.name);
+  const checkPage = async (page: PageName) => {
+    await checkRows(page, usual);
+    await checkRows(page, grown);
+  };
+  return renderComparison(await runRounds([usual, grown], { ...plan, checkPage }, output), usual.target.name);
 }
 
 /** Serves the usual rows until the signal aborts. */

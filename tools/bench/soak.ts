@@ -1,5 +1,5 @@
 import { findFreePorts } from '../testkit/free-ports.js';
-import { type TargetOptions, startGateway } from './harness/bench-targets.js';
+import { type TargetOptions, assertExamined, startGateway } from './harness/bench-targets.js';
 import type { Output } from './harness/compare.js';
 import { type Spread, spreadOf } from './harness/results.js';
 import { workloads } from './harness/workloads.js';
@@ -53,7 +53,9 @@ export async function soak(
       running.finally(() => clearInterval(timer)),
     );
     responses += report.latenciesMs.length;
-    minHeapBytes.push(Math.min(...heaps));
+    const sampledHeaps = heaps.filter((bytes) => Number.isFinite(bytes));
+    assertExamined(`samples of the heap in part ${tenth} of 10`, sampledHeaps.length);
+    minHeapBytes.push(Math.min(...sampledHeaps));
   }
   return { responses, minHeapBytes, eventLoopLagMs: spreadOf(lagsMs) };
 }

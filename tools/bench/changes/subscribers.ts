@@ -5,6 +5,7 @@ import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { asObject } from '../../../src/base/json.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { waitFor } from '../../testkit/wait-for.js';
+import { assertExamined } from '../harness/bench-targets.js';
 
 export interface SubscriberOptions {
   readonly url: string;
@@ -45,8 +46,11 @@ export async function startSubscribers(
   const stop = async () => void (await Promise.all(processes.map((each) => each.stop())));
   releases.push(stop);
   await Promise.all(processes.map((each) => each.waitUntilOpen()));
-  const waitForDelays = async (key: number) =>
-    (await Promise.all(processes.map((each) => each.waitForDelays(key)))).flat();
+  const waitForDelays = async (key: number) => {
+    const delaysMs = (await Promise.all(processes.map((each) => each.waitForDelays(key)))).flat();
+    assertExamined(`subscribers with the event ${key}`, delaysMs.length);
+    return delaysMs;
+  };
   return { count: requests.length, waitForDelays, stop };
 }
 

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { waitFor } from '../../testkit/wait-for.js';
-import { LoadError } from '../harness/bench-targets.js';
-import { type ChatModel, type Message, type View, channelIds } from './model.js';
+import { LoadError, assertExamined } from '../harness/bench-targets.js';
+import { type ChatModel, type Message, type View, channelIds, senderId } from './model.js';
 import { Screen } from './screen.js';
 import type { ChatClient, Side } from './side.js';
 
@@ -46,10 +46,10 @@ export class Audience {
   }
 
   /** Proves that the side applies the rules: the first user turns to a channel of others. */
-  checkHiddenChannel(): Promise<void> {
-    return this.#showInSteps(this.model.userIds.slice(0, 1), () => [
-      { name: 'page', channelId: channelIds.offline },
-    ]);
+  async checkHiddenChannel(): Promise<void> {
+    const view: View = { name: 'page', channelId: channelIds.offline };
+    assertExamined('messages in the hidden channel', this.model.read(senderId, view).length);
+    await this.#showInSteps(this.model.userIds.slice(0, 1), () => [view]);
   }
 
   /** Sends the model's newest message without waiting, and calls `onShown` for each screen that then shows it. */
@@ -79,8 +79,11 @@ export class Audience {
 
   /** Compares all results since the last call with the model. At most one message may have been sent since then. */
   verifyEachResult(): void {
-    for (const screen of this.#listScreens()) this.#problem ??= screen.verify();
+    const screens = this.#listScreens();
+    for (const screen of screens) this.#problem ??= screen.verify();
     this.#throwIfFailed();
+    const rowCount = screens.reduce((sum, { verifiedRowCount }) => sum + verifiedRowCount, 0);
+    assertExamined(`rows on the screens of ${this.side.name}`, rowCount);
   }
 
   verifyLatestResults(): void {

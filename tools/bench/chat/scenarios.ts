@@ -1,3 +1,4 @@
+import { assertExamined } from '../harness/bench-targets.js';
 import type { Output } from '../harness/compare.js';
 import { median } from '../harness/results.js';
 import type { Audience } from './audience.js';
@@ -61,6 +62,8 @@ async function runScenario(
   const delaysMs: number[] = [];
   const send = async () => delaysMs.push(...(await sendInTurn(audience, channelId, sendCount)));
   const total = await side.profile(scenario, () => measureUsage(side, send));
+  if (scenario !== 'offline')
+    assertExamined(`screens that show a message ${scenarioTitles[scenario]}`, delaysMs.length);
   const lastScreenMs = delaysMs.length > 0 ? median(delaysMs) : null;
   return { scenario, usage: computeCostOfOne(total, idle, sendCount), lastScreenMs, idle };
 }

@@ -24,6 +24,11 @@ export class Screen {
     return this.#awaited.length > 0 || this.#latest === null;
   }
 
+  /** The rows that the last call of `verify` has found equal to the model. */
+  get verifiedRowCount(): number {
+    return this.#verified?.length ?? 0;
+  }
+
   get #latest(): Result | null {
     return this.#received.at(-1) ?? this.#verified;
   }

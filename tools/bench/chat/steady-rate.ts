@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { SeededRandom } from '../../testkit/random.js';
+import { assertExamined } from '../harness/bench-targets.js';
 import type { Audience } from './audience.js';
 import { channelCount, channelIds, senderId } from './model.js';
 import { type Usage, measureUsage, waitForQuiet } from './usage.js';
@@ -50,6 +51,7 @@ export async function measureSteadyRate(
   const usage = await side.profile('rate', () => measureUsage(side, sendAll));
   await waitForQuiet(side);
   audience.verifyLatestResults();
+  assertExamined('screens that show a message of the steady rate', delaysMs.length);
   return { messageCount, delaysMs, usage };
 }
 

@@ -28,6 +28,14 @@ export class LoadError extends Error {
   override readonly name = 'LoadError';
 }
 
+/**
+ * Every comparison of the benchmarks states here how much it has examined, because two empty results are always equal.
+ * @throws LoadError if `count` is 0
+ */
+export function assertExamined(what: string, count: number): void {
+  if (!(count > 0)) throw new LoadError(`nothing was examined: there are no ${what}`);
+}
+
 export const gatewayName = 'this gateway';
 export const directName = 'this gateway, direct';
 export const baselineName = 'mercurius+jit';
@@ -131,6 +139,7 @@ export function createTarget(
       const report = await load.run({ url, secondUrl, requests, connections, ...limits });
       const [problem] = report.problems;
       if (problem !== undefined) throw new LoadError(`${target.name} failed under ${name}: ${problem}`);
+      assertExamined(`responses of ${target.name} under ${name}`, report.latenciesMs.length);
       return report;
     },
   };

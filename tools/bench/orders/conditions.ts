@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { assertExamined } from '../harness/bench-targets.js';
 import {
   customersPerDistrict,
   firstDeliveredPerDistrict,
@@ -40,7 +41,10 @@ const sum = <Name extends string>(rows: readonly Numbers<NoInfer<Name>>[], name:
 
 async function readState(readTable: TableReader) {
   async function read<Shape extends z.ZodRawShape>(table: string, shape: Shape) {
-    return z.array(z.object(shape)).parse(await readTable(table, Object.keys(shape)));
+    const rows = z.array(z.object(shape)).parse(await readTable(table, Object.keys(shape)));
+    // Deliveries can leave no order open.
+    if (table !== 'open_orders') assertExamined(`rows in ${table}`, rows.length);
+    return rows;
   }
   const int = z.number();
   const cents = z.string().transform(toCents);
@@ -169,7 +173,13 @@ const comparers = [
   compareLedger,
 ];
 
-/** Resolves to the names of the conditions that do not hold. No request may be in flight. */
+/** @throws LoadError unless clients have succeeded with each kind of mutation: the conditions also hold for the first rows */
+export function assertMutations({ orders, payments, deliveries }: Ledger): void {
+  for (const [kind, entries] of Object.entries({ orders, payments, deliveries }))
+    assertExamined(`acknowledged ${kind}`, entries.length);
+}
+
+/** Resolves to the names of the conditions that do not hold. No request may be in flight. Rejects with LoadError if a table is empty. */
 export async function findBrokenConditions(readTable: TableReader, ledger: Ledger): Promise<string[]> {
   const state = await readState(readTable);
   const broken = new Set<string>();

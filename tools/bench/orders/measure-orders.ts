@@ -7,7 +7,13 @@ import type { ClusterOptions } from '../harness/bench-cluster.js';
 import { LoadError } from '../harness/bench-targets.js';
 import type { ComparePlan, Output } from '../harness/compare.js';
 import { format } from '../harness/format-results.js';
-import { type Ledger, type TableReader, createLedger, findBrokenConditions } from './conditions.js';
+import {
+  type Ledger,
+  type TableReader,
+  assertMutations,
+  createLedger,
+  findBrokenConditions,
+} from './conditions.js';
 import { createNodeReader, startLoadedCluster, startOrderGateway } from './gateway.js';
 import { startPeers } from './postgres.js';
 import { formatFailures, renderRounds } from './report.js';
@@ -154,6 +160,7 @@ async function assertConsistent(
   name: string,
   { readTable, ledger }: { readonly readTable: TableReader; readonly ledger: Ledger },
 ): Promise<void> {
+  assertMutations(ledger);
   const broken = await findBrokenConditions(readTable, ledger);
   if (broken.length > 0) throw new LoadError(`${name} breaks these conditions: ${broken.join('; ')}`);
 }

@@ -12,6 +12,8 @@ export interface Question extends ListQuery {
   readonly name: string;
   /** Has the columns in the order of the selection. Without `order by`, the order of the rows is not compared. */
   readonly sql: string;
+  /** True for a request that reads no rows, and only times the way to the server. */
+  readonly isEmpty?: boolean;
 }
 
 /** Rows of values. PostgreSQL's values are all strings, with `null` for null. */
@@ -28,6 +30,11 @@ export function parseAnswer(list: unknown): Answer {
 
 function listLeaves(value: unknown): readonly unknown[] {
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(listLeaves) : [value];
+}
+
+/** Counts the values that a table without rows could not give: all but null and zero. */
+export function countValues(answer: Answer): number {
+  return answer.flat().filter((value) => !['null', '0'].includes(normalize(value))).length;
 }
 
 /** Describes the first difference; null if the answers are equal. */

@@ -11,7 +11,8 @@ const officeCount = 40;
 
 export const head = 1;
 /** Returns a person with three levels below, which are about 30 people. */
-export const findLead = (rowCount: number): number => Math.floor((0.9 * rowCount) / reportsPerManager ** 3);
+export const findLead = (rowCount: number): number =>
+  Math.max(head, Math.floor((0.9 * rowCount) / reportsPerManager ** 3));
 
 const id = { name: 'id', type: 'unsigned' };
 const isCaller = { login: { claim: 'sub' } };

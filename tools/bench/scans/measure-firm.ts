@@ -18,7 +18,13 @@ import { renderSlowdowns, renderSpeeds } from './report.js';
 import { type Timings, compareSides, createReader } from './rounds.js';
 import { type Run, startGatewayWithTokens } from './site.js';
 
-const emptyRequest: Question = { name: 'empty request', list: '', selection: '', sql: 'select where false' };
+const emptyRequest: Question = {
+  name: 'empty request',
+  list: '',
+  selection: '',
+  sql: 'select where false',
+  isEmpty: true,
+};
 /** The questions of a lead take about a millisecond, so they need more rounds for a steady median. */
 const leadRoundsFactor = 100;
 /** The target for ten times the rows. */

@@ -85,6 +85,9 @@ export function generateName(random: SeededRandom): string {
   return `${given} ${start}${syllable()}${syllable()}${syllable()}`;
 }
 
+/** The last order matches the questions about rare substrings, whatever the number of rows. `member` sees it. */
+const lastOrder = { customer_id: 1, recipient: 'Anna Bakolinma', code: 'K-zzzz' };
+
 export function generateOrderTables(
   orderCount: number,
 ): Record<keyof typeof spacesWithRules, GeneratedTable> {
@@ -114,6 +117,7 @@ export function generateOrderTables(
         placed_at: new Date(
           firstOrderAt + Math.floor((id / orderCount) * periodSeconds) * 1_000,
         ).toISOString(),
+        ...(id === orderCount && lastOrder),
       }),
     },
     memberships: {

@@ -1,8 +1,15 @@
 import { GraphQLClient } from '../../testkit/graphql-client.js';
-import { LoadError } from '../harness/bench-targets.js';
+import { LoadError, assertExamined } from '../harness/bench-targets.js';
 import type { Output } from '../harness/compare.js';
 import { median } from '../harness/results.js';
-import { type Answer, type ListQuery, type Question, findDifference, parseAnswer } from './answers.js';
+import {
+  type Answer,
+  type ListQuery,
+  type Question,
+  countValues,
+  findDifference,
+  parseAnswer,
+} from './answers.js';
 
 export type Ask = (question: Question) => Promise<Answer>;
 
@@ -10,7 +17,7 @@ export type Ask = (question: Question) => Promise<Answer>;
 interface Side {
   readonly name: string;
   readonly ask: Ask;
-  /** Gives the correct answer. Without it, any answer is accepted. */
+  /** Gives the correct answer. Without it, any answer with values is accepted. */
   readonly reference?: Ask;
 }
 
@@ -65,7 +72,7 @@ export function compareSides(comparison: Comparison, { terminal }: Output): Prom
 
 /**
  * Each round asks all questions of both sides in turn, one request at a time. A first round warms up, and is not counted.
- * Rejects with LoadError if an answer of any round differs from the reference.
+ * Rejects with LoadError if an answer of any round differs from the reference, or is empty.
  */
 export async function runRounds({ questions, subject, baseline, rounds }: Comparison): Promise<Timings> {
   const pairs: (readonly [Series, Series])[] = [];
@@ -105,5 +112,7 @@ async function timeAnswer({ side, question, expected }: Series): Promise<number>
   const difference = expected === undefined ? null : findDifference(question, { actual, expected });
   if (difference !== null)
     throw new LoadError(`the answer to "${question.name}" is wrong (${side.name}): ${difference}`);
+  if (question.isEmpty !== true)
+    assertExamined(`values in the answer to "${question.name}" (${side.name})`, countValues(actual));
   return elapsedMs;
 }

@@ -3,6 +3,7 @@ import type { TarantoolBinary } from '../../../src/node-setup/tarantool-binary.j
 import { evaluateInFiles } from '../../testkit/archive/read-restored.js';
 import type { PrivateCluster } from '../../testkit/private-cluster.js';
 import type { Arrival } from '../../testkit/traffic.js';
+import { assertExamined } from '../harness/bench-targets.js';
 import { chooseWrite, rowExpressions } from './orders.js';
 
 /** How many writes each order shows, by its id. Orders without a write are absent. */
@@ -74,7 +75,10 @@ interface History extends Period {
   readonly loadedRows: number;
 }
 
-/** Describes each order that lacks a write acknowledged before the period, or has a write that was not sent by the end of the period. */
+/**
+ * Describes each order that lacks a write acknowledged before the period, or has a write that was not sent by the end of the period.
+ * @throws LoadError if no write was acknowledged before the period
+ */
 export function findDifferences(counts: WriteCounts, history: History): readonly string[] {
   const bounds = new Map<number, { min: number; max: number }>();
   const getBounds = (id: number) => bounds.get(id) ?? { min: 0, max: 0 };
@@ -85,6 +89,9 @@ export function findDifferences(counts: WriteCounts, history: History): readonly
     if (dueAt <= history.endedAt) expected.max += 1;
     bounds.set(id, expected);
   }
+
+  const dueOrders = [...bounds.values()].filter(({ min }) => min > 0);
+  assertExamined('orders with an acknowledged write', dueOrders.length);
 
   const differences: string[] = [];
   for (const id of new Set([...counts.keys(), ...bounds.keys()])) {

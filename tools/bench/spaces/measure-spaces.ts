@@ -5,7 +5,7 @@ import { readsAndWrites, writes, maxNewFields, type Shape } from '../../testkit/
 import { percentile } from '../../testkit/percentile.js';
 import { Traffic } from '../../testkit/traffic.js';
 import type { ClusterOptions } from '../harness/bench-cluster.js';
-import { LoadError } from '../harness/bench-targets.js';
+import { LoadError, assertExamined } from '../harness/bench-targets.js';
 import type { Output } from '../harness/compare.js';
 import { StartedProject } from './started-project.js';
 
@@ -248,4 +248,6 @@ async function stopTraffic(traffic: Traffic): Promise<void> {
   await traffic.stop();
   const [problem] = traffic.problems;
   if (problem !== undefined) throw new LoadError(`a request has failed: ${problem}`);
+  const answered = traffic.arrivals.filter(({ latencyMs }) => latencyMs < Infinity);
+  assertExamined('successful requests', answered.length);
 }

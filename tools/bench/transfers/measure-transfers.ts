@@ -5,6 +5,7 @@ import { BenchCluster, type ClusterOptions } from '../harness/bench-cluster.js';
 import {
   type BenchTarget,
   LoadError,
+  assertExamined,
   comparisonFlags,
   createTarget,
   gatewayName,
@@ -71,6 +72,7 @@ interface Bank {
   readonly server: Omit<BenchTarget, 'run'>;
   readonly secondUrl: string;
   readonly sumBalances: () => Promise<number>;
+  readonly countChangedAccounts: () => Promise<number>;
 }
 
 const hasTwo = ({ target }: Measurement) => target.endsWith(twoServersSuffix);
@@ -93,7 +95,8 @@ export async function measureTransfers(
   const targets = servers.map((server) => createTarget(server, load, clientCount));
   const measurements = await compare(targets, { ...plan, workloads: listWorkloads() }, output);
 
-  for (const { server, sumBalances } of banks) {
+  for (const { server, sumBalances, countChangedAccounts } of banks) {
+    assertExamined(`changed accounts in ${server.name}`, await countChangedAccounts());
     const surplus = (await sumBalances()) - accountCount * firstBalance;
     if (surplus !== 0) throw new LoadError(`the balances of ${server.name} have changed by ${surplus}`);
   }
@@ -116,11 +119,13 @@ async function startOwnBank({ tarantool, directory, releases }: ClusterOptions):
   await writeOperations(cluster.configPath, operations);
 
   const sum = 'return box.space.accounts:pairs():map(function(row) return row.balance end):sum()';
+  const countChanged = `return box.space.accounts:pairs():filter(function(row) return row.balance ~= ${firstBalance} end):length()`;
   const gatewayOptions = { cluster, directory, releases, nodeFlags: comparisonFlags };
   return {
     server: await startGateway(gatewayOptions),
     secondUrl: (await startGateway(gatewayOptions)).url,
     sumBalances: async () => Number(await cluster.evaluate(sum)),
+    countChangedAccounts: async () => Number(await cluster.evaluate(countChanged)),
   };
 }
 
@@ -132,7 +137,13 @@ async function startPeerBank(options: ClusterOptions): Promise<Bank> {
     const { rows } = await client.query<{ sum: string }>('select sum(balance) from accounts');
     return Number(rows[0]?.sum);
   }
-  return { server: { name: peerName, url, pid: serverPid }, secondUrl: second.url, sumBalances };
+  async function countChangedAccounts(): Promise<number> {
+    const sql = `select count(*) from accounts where balance <> ${firstBalance}`;
+    const { rows } = await client.query<{ count: string }>(sql);
+    return Number(rows[0]?.count);
+  }
+  const server = { name: peerName, url, pid: serverPid };
+  return { server, secondUrl: second.url, sumBalances, countChangedAccounts };
 }
 
 function listWorkloads(): readonly Workload[] {

@@ -1,5 +1,5 @@
 import { asObject, isObject } from '../../../../src/base/json.js';
-import { LoadError } from '../../harness/bench-targets.js';
+import { LoadError, assertExamined } from '../../harness/bench-targets.js';
 import type { PageName } from '../queries.js';
 import { fetchData, generatePageWorkload } from '../requests.js';
 import type { PageServer } from '../rounds.js';
@@ -10,13 +10,47 @@ const averageDigits = 9;
 /** Each server takes this time from its clock. */
 const timeOfWrite = 'data.addComment.comment.createdAt';
 
-/** Sends the first requests of a page to both servers. Rejects with LoadError at the first difference. */
+/** Sends the first requests of a page to both servers. Rejects with LoadError at the first difference, or if the page has no rows. */
 export async function compareData(page: PageName, gateway: PageServer, peer: PageServer): Promise<void> {
   const [ours, theirs] = await Promise.all([fetchSamples(page, gateway), fetchSamples(page, peer)]);
   for (const [index, data] of ours.entries()) {
     const difference = findDifference(data, theirs[index]);
     if (difference !== null) throw new LoadError(`request ${index + 1} of the page ${page}: ${difference}`);
   }
+  assertRows(page, ours);
+}
+
+/** For a server without a peer. Rejects with LoadError if the page has no rows. */
+export async function checkRows(page: PageName, server: PageServer): Promise<void> {
+  assertRows(page, await fetchSamples(page, server));
+}
+
+/** @throws LoadError unless each root field and each list of a page has a row in some sample */
+export function assertRows(page: PageName, samples: readonly unknown[]): void {
+  assertExamined(`samples of the page ${page}`, samples.length);
+  const rowCounts = samples.flatMap((data) =>
+    Object.entries(asObject(data)).flatMap(([field, value]): readonly RowCount[] => [
+      { path: field, count: value === null ? 0 : 1 },
+      ...countListRows(value, field),
+    ]),
+  );
+  for (const [path, ofPath] of Map.groupBy(rowCounts, (each) => each.path)) {
+    const total = ofPath.reduce((sum, { count }) => sum + count, 0);
+    assertExamined(`rows in ${path} of the page ${page}`, total);
+  }
+}
+
+interface RowCount {
+  /** Without the positions in lists. */
+  readonly path: string;
+  readonly count: number;
+}
+
+function countListRows(value: unknown, path: string): readonly RowCount[] {
+  if (Array.isArray(value))
+    return [{ path, count: value.length }, ...value.flatMap((row) => countListRows(row, path))];
+  if (!isObject(value)) return [];
+  return Object.entries(value).flatMap(([key, child]) => countListRows(child, `${path}.${key}`));
 }
 
 async function fetchSamples(page: PageName, server: PageServer): Promise<readonly unknown[]> {
