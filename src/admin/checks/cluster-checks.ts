@@ -17,7 +17,7 @@ import {
   deriveLeadership,
   listReachableNodes,
 } from './cluster-facts.js';
-import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, type CheckVerdict, error, ok, unexamined, warning } from './findings.js';
 import { findUnreachableLeader } from './health-checks.js';
 import { nodesCheck } from './nodes-check.js';
 
@@ -147,7 +147,8 @@ function checkReplication(facts: ClusterFacts): CheckVerdict | readonly CheckVer
   const nodes = listReachableNodes(facts);
   if (nodes.length === 0) return [];
 
-  if (facts.nodes.length === 1) return ok('none, with one node');
+  if (facts.nodes.length === 1) return unexamined('there is only one node');
+  if (nodes.length === 1) return unexamined(`only ${joinItemNames(nodes)} is reachable`);
 
   const { leader } = deriveLeadership(facts);
   const problems = nodes.flatMap((node) => {

@@ -13,6 +13,8 @@ export interface CheckVerdict {
 }
 
 export const ok = (text: string): CheckVerdict => ({ level: 'ok', text, fix: null });
+/** For a check that has nothing to look at. That is no problem, but the line must not read like a result. */
+export const unexamined = (reason: string): CheckVerdict => ok(`nothing examined: ${reason}`);
 export const warning = (text: string, fix: string): CheckVerdict => ({ level: 'warning', text, fix });
 export const error = (text: string, fix: string): CheckVerdict => ({ level: 'error', text, fix });
 

@@ -7,7 +7,7 @@ import {
   type JsonWebKey,
 } from '../../auth/key-issuers.js';
 import type { Configuration } from '../../config/configuration.js';
-import { type CheckVerdict, type DeploymentCheck, error, ok, warning } from './findings.js';
+import { type CheckVerdict, type DeploymentCheck, error, ok, unexamined, warning } from './findings.js';
 
 export interface IssuerFacts extends Pick<Configuration, 'settings' | 'cluster'> {
   /** The keys that verify tokens. Null if there are none, or if they were not fetched. */
@@ -17,12 +17,17 @@ export interface IssuerFacts extends Pick<Configuration, 'settings' | 'cluster'>
 export const issuersCheck: DeploymentCheck<IssuerFacts> = {
   rule: 'With several issuers, each key names its issuer, and each rule that tests `sub` also tests `iss`.',
   run: (facts) => {
-    const { settings, cluster } = facts;
+    const { settings, cluster, jwks } = facts;
     const ruleErrors = findRulesWithoutIssuer(cluster.spaces, settings).map((text) =>
       error(text, issuerRuleAdvice),
     );
     const problems = [...checkKeys(facts), ...ruleErrors];
-    return problems.length > 0 ? problems : ok(settings.jwtIssuer.join(', ') || 'no tokens');
+    if (problems.length > 0) return problems;
+
+    const issuers = settings.jwtIssuer.join(', ');
+    if (issuers === '') return unexamined('JWT_ISSUER is not set');
+    const isAlone = settings.jwtIssuer.length === 1;
+    return isAlone && jwks === null ? unexamined(`${issuers} is the only issuer`) : ok(issuers);
   },
 };
 

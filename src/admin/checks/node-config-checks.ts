@@ -141,7 +141,7 @@ function warnOfMissingDiagnoses(facts: ClusterFacts): readonly CheckVerdict[] {
     if (isJoiningShard) return [];
 
     return warning(
-      `${name} does not return its configuration (${diagnosis.message})`,
+      `${name} does not return its configuration (${diagnosis.message}), so its privileges, schema, clock and options are not examined`,
       `install this version of the application on the nodes, and allow ${facts.login.user} to call records.diagnosis in config.yaml`,
     );
   });

@@ -4,7 +4,7 @@ import { splitWords } from '../../auth/roles.js';
 import { closedToVisitorsWarning, decideAccessMode, servesVisitors } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
 import { listDeclaredFieldPermissions, toReadPermission } from '../../records/model/permissions.js';
-import { type CheckVerdict, type DeploymentCheck, error, ok, warning } from './findings.js';
+import { type CheckVerdict, type DeploymentCheck, error, ok, unexamined, warning } from './findings.js';
 
 /* Checks the permissions of visitors and roles: those from `access` of config.yaml together with those from the settings. */
 
@@ -73,7 +73,7 @@ function checkRoleSeparation(configuration: Configuration): CheckVerdict {
   const { cluster } = configuration;
   const { ofUsers } = new AccessPolicy(cluster);
   const roles = [...mapRolesToPermissions(configuration)];
-  if (roles.length === 0 && ofUsers.size === 0) return ok('no roles');
+  if (roles.length === 0 && ofUsers.size === 0) return unexamined('no roles');
 
   const findHolders = (permission: string): readonly string[] => {
     if (ofUsers.has(permission)) return ['every user'];

@@ -17,7 +17,7 @@ import {
   type Space,
 } from '../../records/model/space.js';
 import { toInlineYaml } from '../adopt/inline-yaml.js';
-import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, type CheckVerdict, error, ok, unexamined, warning } from './findings.js';
 
 interface RuleFacts extends Configuration {
   /** A problem for each task that does not say whose rules apply to it. */
@@ -48,7 +48,7 @@ export const rulesCheck: DeploymentCheck<RuleFacts> = {
     if (warnings.length > 0) return warnings;
 
     const protectedSpaceNames = joinItemNames(spaces.filter(({ hasRules }) => hasRules));
-    return ok(protectedSpaceNames || 'none are declared');
+    return protectedSpaceNames === '' ? unexamined('no space has rules') : ok(protectedSpaceNames);
   },
 };
 

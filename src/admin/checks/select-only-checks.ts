@@ -1,7 +1,7 @@
 import { joinItemNames } from '../../config/instances.js';
 import { describeDeclarationProblem } from '../../tarantool/node-status.js';
 import { type ClusterFacts, listReachableNodes } from './cluster-facts.js';
-import { type DeploymentCheck, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, error, ok, unexamined, warning } from './findings.js';
 import { nodesCheck } from './nodes-check.js';
 
 /**
@@ -35,9 +35,12 @@ export const selectOnlyChecks: Readonly<Record<string, DeploymentCheck<ClusterFa
       const problems = nodes
         .flatMap(({ status }) => status.declarationProblems ?? [])
         .map(describeDeclarationProblem);
-      if (problems.length === 0)
-        return ok(`${facts.login.user} can read ${joinItemNames(facts.cluster.spaces)}`);
-      return [...new Set(problems)].map((text) => ({ level: 'error', text, fix: null }));
+      if (problems.length > 0)
+        return [...new Set(problems)].map((text) => ({ level: 'error', text, fix: null }));
+
+      const { spaces } = facts.cluster;
+      if (spaces.length === 0) return unexamined('no space is declared');
+      return ok(`${facts.login.user} can read ${joinItemNames(spaces)}`);
     },
   },
   writes: {

@@ -19,7 +19,7 @@ import { readConfiguredPassword } from '../../config/login.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
 import { silentLog } from '../../observability/log.js';
-import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, type CheckVerdict, error, ok, unexamined, warning } from './findings.js';
 import { type IssuerFacts, issuersCheck } from './issuers-check.js';
 import { rolesCheck, visitorsCheck } from './permission-checks.js';
 import { omitRuleAndOptionWarnings } from './remaining-warnings.js';
@@ -153,11 +153,16 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
     rule: 'Nodes that other machines can reach have no default passwords.',
     run: ({ cluster, login, passwords }) => {
       const users = findUsersWithDefaultPassword({ users: passwords }, login).join(', ');
-      if (users === '') return ok('no default passwords');
+      const unknown = [...passwords.keys()].filter(
+        (user) => user !== login.user && passwords.get(user) === null,
+      );
+      const note =
+        unknown.length === 0 ? '' : `; not examined, because unknown on this host: ${unknown.join(', ')}`;
+      if (users === '') return ok(`no default passwords${note}`);
 
       const exposedHost = findExposedNodeHost(cluster);
       return exposedHost === undefined
-        ? ok(`${users} have default passwords, and only this machine can reach the nodes`)
+        ? ok(`${users} have default passwords, and only this machine can reach the nodes${note}`)
         : error(
             `default passwords of ${users}, and other machines can reach ${exposedHost}`,
             'change them (docs/operations.md)',
@@ -243,15 +248,16 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
           `pages of ${unencrypted.join(', ')} can be changed on their way to the browser`,
           'use https in CORS_ORIGINS',
         );
-      return ok(corsOrigins.join(', ') || 'no other origins');
+      return corsOrigins.length === 0 ? unexamined('no other origins') : ok(corsOrigins.join(', '));
     },
   },
   algorithms: {
     rule: 'Tokens have asymmetric signatures.',
     run: ({ algorithms }) => {
+      if (algorithms.length === 0) return unexamined('no tokens');
       const symmetric = algorithms.filter(isSymmetric).join(', ');
       return symmetric === ''
-        ? ok(algorithms.join(', ') || 'no tokens')
+        ? ok(algorithms.join(', '))
         : warning(
             `${symmetric}: the secret in JWT_KEY_FILE can also sign tokens`,
             'use a key pair, such as for ES256',
@@ -263,7 +269,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
   'trusted-documents': {
     rule: 'If there is a manifest of trusted documents, other documents are rejected.',
     run: ({ trustedManifest, settings: { trustedDocumentsManifest } }) => {
-      if (trustedManifest === null) return ok('every document is accepted');
+      if (trustedManifest === null) return unexamined('without a manifest, every document is accepted');
       const manifestSummary = `${trustedManifest.texts.size} documents in ${trustedDocumentsManifest}`;
       return trustedManifest.mode === 'enforce'
         ? ok(manifestSummary)

@@ -11,7 +11,7 @@ export const timingChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>
     run: (facts) => {
       const { requestTimeoutMs } = facts.settings;
       const failoverMs = estimateLongestFailoverMs(facts);
-      const text = `REQUEST_TIMEOUT_MS is ${requestTimeoutMs}, a failover can take ${Math.round(failoverMs)} ms`;
+      const text = `REQUEST_TIMEOUT_MS is ${requestTimeoutMs}, ${describeFailover(facts)}`;
       const roundedUpMs = Math.ceil(failoverMs / 1000) * 1000;
       return requestTimeoutMs >= failoverMs
         ? ok(text)
@@ -24,7 +24,7 @@ export const timingChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>
       const { pollIntervalMs } = facts.settings;
       const failoverMs = estimateLongestFailoverMs(facts);
       const maxIntervalMs = Math.floor(failoverMs / minPollsPerFailover);
-      const text = `POLL_INTERVAL_MS is ${pollIntervalMs}, a failover can take ${Math.round(failoverMs)} ms`;
+      const text = `POLL_INTERVAL_MS is ${pollIntervalMs}, ${describeFailover(facts)}`;
       return pollIntervalMs <= maxIntervalMs
         ? ok(text)
         : warning(text, `lower POLL_INTERVAL_MS to ${maxIntervalMs} or less`);
@@ -54,6 +54,11 @@ export const timingChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>
     },
   },
 };
+
+function describeFailover(facts: ClusterFacts): string {
+  const text = `a failover can take ${Math.round(estimateLongestFailoverMs(facts))} ms`;
+  return listDiagnosedNodes(facts).length > 0 ? text : `${text} by CLUSTER_CONFIG; no node examined`;
+}
 
 /** Uses the timeouts that the nodes report, or those in CLUSTER_CONFIG if no node has returned its configuration. */
 function estimateLongestFailoverMs(facts: ClusterFacts): number {

@@ -5,6 +5,7 @@ import {
   type DeploymentCheck,
   error,
   ok,
+  unexamined,
   warning,
 } from '../findings.js';
 import { type ComparedSpace, maxNamedRows, type NodeComparison } from './compare-nodes.js';
@@ -36,7 +37,8 @@ function checkRows(comparison: NodeComparison): readonly CheckVerdict[] {
   const { depth, nodes, skippedNodes } = comparison;
   const spaces = [...comparison.spaces, ...comparison.systemSpaces];
   const isAlone = nodes.length + skippedNodes.length === 1;
-  if (isAlone) return depth === 'contents' ? [ok('the only node has no other to be compared with')] : [];
+  if (isAlone)
+    return depth === 'contents' ? [unexamined('the only node has no other to be compared with')] : [];
 
   const fix = depth === 'counts' ? `run check --rows for the keys, and ${seeRunbook}` : seeRunbook;
   const errors = spaces.flatMap((space) => describeDifferences(space) ?? []).map((text) => error(text, fix));

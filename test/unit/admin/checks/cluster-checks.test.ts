@@ -748,3 +748,27 @@ test('the privileges are not called correct while no node is reachable', () => {
   const items = runChecks(all, facts(unreachable)).map(({ item }) => item);
   expect(items).not.toContain('rights');
 });
+
+const listPassed = (tested: ClusterFacts) =>
+  runChecks(all, tested).flatMap(({ item, level, text }) => (level === 'ok' ? `${item}: ${text}` : []));
+
+describe('a check with nothing to look at', () => {
+  const down = failure('TIMEOUT');
+
+  test('does not say that a lone node replicates', () => {
+    expect(listPassed(facts({ [second]: down, [third]: down }))).toContain(
+      `replication: nothing examined: only ${first} is reachable`,
+    );
+    expect(listPassed({ ...facts(), nodes: facts().nodes.slice(0, 1) })).toContain(
+      'replication: nothing examined: there is only one node',
+    );
+  });
+
+  test('passes only settings if no node is reachable, and says so', () => {
+    expect(listPassed(facts({ [first]: down, [second]: down, [third]: down }))).toEqual([
+      expect.stringMatching(/^timeout: .+ by CLUSTER_CONFIG; no node examined$/),
+      expect.stringMatching(/^polling: .+ by CLUSTER_CONFIG; no node examined$/),
+      expect.stringMatching(/^shutdown: STOP_TIMEOUT_MS/),
+    ]);
+  });
+});

@@ -319,3 +319,21 @@ test('in select-only mode, the user admin fails only a gateway for other machine
   expect((await problemsOf(environment))['user']).toMatch(/^warning: .*create a user that can only read/);
   expect((await problemsOf({ ...production(), ...environment }))['user']).toMatch(/^error: .*create a user/);
 });
+
+test('a check with nothing to look at passes, and says so', async () => {
+  const unexamined = (await findingsOf({})).filter(({ text }) => text.startsWith('nothing examined: '));
+  expect(unexamined.map(({ item, level }) => `${level} ${item}`)).toEqual(
+    ['rules', 'cors', 'algorithms', 'issuers', 'roles', 'trusted-documents'].map((item) => `ok ${item}`),
+  );
+});
+
+test('the check of passwords names the users whose passwords it cannot read', async () => {
+  const facts = await gatherSettingsFacts(await readConfiguration({ CLUSTER_CONFIG: own }));
+  const passwords = new Map([...facts.passwords, ['replicator', null]]);
+  expect(runChecks(settingsChecks, { ...facts, passwords })).toContainEqual({
+    item: 'passwords',
+    level: 'ok',
+    text: 'no default passwords; not examined, because unknown on this host: replicator',
+    fix: null,
+  });
+});
