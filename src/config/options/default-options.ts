@@ -14,6 +14,7 @@ export const defaultOptions = {
   'replication.election_fencing_mode': 'strict',
   'replication.election_timeout': 1,
   'replication.sync_lag': 31_536_000,
+  'replication.synchro_queue_max_size': 0,
   'replication.timeout': 0.25,
   'snapshot.by.wal_size': 512 * 2 ** 20,
   'wal.mode': 'fsync',

@@ -15,8 +15,6 @@ describe('the module config', needs('Tarantool 3'), () => {
   const cluster = useCluster({ names: ['a1'], adjust: small });
   const lua = (chunk: string) => cluster().evaluate('a1', `local config = require('config') ${chunk}`);
   const isReplaced = () => lua(`return rawget(config, '_store') ~= nil`);
-  /** Older versions read large declarations fast enough. */
-  const isSlowVersion = () => lua(`return not _TARANTOOL:match('^3%.[0-5]%.')`);
 
   async function reload(adjust: Adjust): Promise<void> {
     await cluster().reconfigure(adjust);
@@ -33,8 +31,7 @@ describe('the module config', needs('Tarantool 3'), () => {
         by_name = config:get(path, {instance = 'a1'}),
         by_string = config:get('roles_cfg', {instance = 'a1'})['roles.records'].spaces,
         whole = pick(config:get('', {instance = 'a1'})),
-        -- Older versions have only the private method.
-        cluster = pick((config.cluster_config or config._cconfig)(config)),
+        cluster = pick(config:cluster_config()),
       }`);
 
   async function expectSpacesOf(adjust: Adjust): Promise<void> {
@@ -58,14 +55,14 @@ describe('the module config', needs('Tarantool 3'), () => {
   test('shows a large declaration after a reload and after a restart', async () => {
     await reload(large);
     await expectSpacesOf(large);
-    expect(await isReplaced()).toBe(await isSlowVersion());
+    expect(await isReplaced()).toBe(true);
 
     await waitForSchema(cluster());
     await cluster().kill('a1');
     await cluster().restart('a1');
     await cluster().waitForLeader();
     await expectSpacesOf(large);
-    expect(await isReplaced()).toBe(await isSlowVersion());
+    expect(await isReplaced()).toBe(true);
   });
 
   test('check warns only if the method is replaced on an untested version', async () => {
@@ -89,9 +86,7 @@ describe('the module config', needs('Tarantool 3'), () => {
       sectionOf(settings, 'spaces', 'ab_records')['description'] = 'Inner';
       sectionOf(config, 'groups', group)['roles_cfg'] = { 'roles.records': settings };
     });
-    // Older versions leave the variables in the settings of roles.
-    const description = (await isSlowVersion()) ? 'On a1' : 'On {{ instance_name }}';
-    const merged = { ab_records: { description: 'Inner' }, ac_records: { description } };
+    const merged = { ab_records: { description: 'Inner' }, ac_records: { description: 'On a1' } };
     expect(await readSpaces()).toMatchObject({ own: merged, by_name: merged });
   });
 

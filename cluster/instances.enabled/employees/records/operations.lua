@@ -14,6 +14,7 @@ local failed_keys = require('records.write.failed_keys')
 local lua_memory = require('records.write.lua_memory')
 local pending_reasons = require('records.rebuild.pending_reasons')
 local protocol = require('records.releases.protocol')
+local queue_drain = require('replicaset.queue_drain')
 local refusals = require('records.releases.refusals')
 local shifts = require('records.write.shifts')
 local snapshots = require('records.read.snapshots')
@@ -82,6 +83,7 @@ local OPERATIONS = {
         can_take_over = transfer_target.can_take_over,
         report_fitness = succession.report_fitness,
         prepare_election = succession.prepare_election,
+        drain_queue = queue_drain.drain_queue,
     },
     ['replicaset.start_election'] = {start_election = transfer_target.start_election},
     ['replicaset.is_transferring'] = {is_transferring = transfer.is_transferring},

@@ -39,6 +39,8 @@ local OPTIONS = {
         -- A year. A node stays a read-only orphan while its replication lag exceeds this, and the lag includes clock skew: with
         -- Tarantool's 10 s, a clock that is 10 s ahead keeps the node an orphan.
         sync_lag = 31536000,
+        -- No limit, because a transaction that waits for room meets bugs of Tarantool: synchronous_queue.lua.
+        synchro_queue_max_size = 0,
         -- Seconds between heartbeats. Followers elect after four without a heartbeat; a leader without a quorum steps down after two.
         timeout = 0.25,
     },

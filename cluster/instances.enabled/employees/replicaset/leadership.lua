@@ -17,23 +17,11 @@ local COMMIT_TIMEOUT = 5
 
 local native = {has_synchronous_spaces = true}
 
--- Until 3.3.5 a leader can be writable before it owns the queue (gh-12333): rows that the last leader confirmed may be
--- invisible then.
-local function owns_queue()
-    local synchro = box.info.synchro
-    local queue = synchro and synchro.queue
-    return queue == nil or queue.owner == box.info.id
-end
-
 function native.info()
     local info = box.info
     local election = info.election
-    local is_leader = election.state == 'leader'
     -- Tarantool reports `election` for a follower, even for an orphan, which could not write as the leader either.
     local reason = info.status == 'orphan' and 'orphan' or info.ro_reason
-    if reason == nil and is_leader and not owns_queue() then
-        reason = 'synchro'
-    end
     -- By replica id, which is not the number in the instance's name.
     local leader = info.replication[election.leader]
     return {
@@ -58,13 +46,12 @@ local function measure_quorum_silence()
 end
 
 function native.stalled_seconds()
-    local synchro = box.info.synchro
-    local queue = synchro and synchro.queue
-    if queue == nil or queue.owner ~= box.info.id then
+    local queue = box.info.synchro.queue
+    if queue.owner ~= box.info.id then
         return 0
     end
     -- Healthy peers are silent for up to one heartbeat.
-    return math.max(queue.age or 0, measure_quorum_silence() - box.cfg.replication_timeout)
+    return math.max(queue.age, measure_quorum_silence() - box.cfg.replication_timeout)
 end
 
 function native.term()
@@ -100,9 +87,11 @@ function native.may_write()
     return not box.info.ro
 end
 
+function native.wait_before_write() end
+
 -- Without elections, the node that the owner has made writable serves the reads of the leader.
 function native.is_writable_leader()
-    return not box.info.ro and (box.info.election.state == 'leader' and owns_queue() or not readiness.has_elections())
+    return not box.info.ro and (box.info.election.state == 'leader' or not readiness.has_elections())
 end
 
 function native.fencing()
@@ -226,6 +215,11 @@ end
 -- Checked before each write.
 function leadership.may_write()
     return not is_suspended and engine.may_write()
+end
+
+-- Returns when the engine can log a write in the right order. Must not be called in a transaction.
+function leadership.wait_before_write()
+    engine.wait_before_write()
 end
 
 -- True if spaces are created with is_sync.

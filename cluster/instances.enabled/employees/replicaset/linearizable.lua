@@ -11,7 +11,7 @@ local linearizable = {}
 -- Seconds. By then a leader without a quorum is fenced, and the gateway should find the next one. A leader that is still writable has
 -- a slow majority, and asks for as long as a read waits.
 local MAJORITY_TIMEOUT = 0.5
--- In 3.3.0, one request in a hundred is lost until the next heartbeat (0.25 s). So it is repeated after this time,
+-- A request can be lost until the next heartbeat (0.25 s). So it is repeated after this time,
 -- which is doubled each time for slow networks.
 local FIRST_TIMEOUT = 0.02
 -- errcode.h. UNSUPPORTED: no MVCC.

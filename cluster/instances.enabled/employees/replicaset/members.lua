@@ -21,21 +21,28 @@ local function read_peers()
 end
 
 -- Reading the peers takes half a millisecond for each address, which a failover would spend several times.
----@type {configuration: table, peers: table}?
-local kept
+---@type table[]?
+local kept_peers
+local config_watcher
+-- False while Tarantool reads config.yaml. A reload yields when it opens the file, so the watcher has run before any peer changes.
+local is_config_settled = false
+
+local function forget_peers(_, config_info)
+    kept_peers = nil
+    is_config_settled = not config_info.status:endswith('_in_progress')
+end
 
 function native.peers()
-    -- Each reload makes a new one, also if a role then refuses its settings.
-    local configuration = require('config')._configdata_applied
-    if kept ~= nil and kept.configuration == configuration then
-        return kept.peers
+    if kept_peers ~= nil then
+        return kept_peers
     end
+    config_watcher = config_watcher or box.watch('config.info', forget_peers)
 
     local peers = read_peers()
     -- A node of Tarantool 2 gets its names only some time after its upgrade.
     local has_names = box.info.name ~= nil and box.info.replicaset.name ~= nil
-    if configuration ~= nil and has_names then
-        kept = {configuration = configuration, peers = peers}
+    if is_config_settled and has_names then
+        kept_peers = peers
     end
     return peers
 end

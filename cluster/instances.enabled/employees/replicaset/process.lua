@@ -4,9 +4,11 @@ local ffi = require('ffi')
 local fiber = require('fiber')
 local fio = require('fio')
 local log = require('log')
+local private_interfaces = require('replicaset.private_interfaces')
 
 ffi.cdef([[
     int execv(const char *path, char *const argv[]);
+    void _exit(int status);
     unsigned int alarm(unsigned int seconds);
 ]])
 -- Some builds of Tarantool declare it already.
@@ -46,15 +48,25 @@ local function close_files_on_exec()
     end
 end
 
+-- Tarantool 3 does not keep its command line, but reads the same from the environment. Exits if that cannot be arranged.
+local function pass_command_line()
+    local path = private_interfaces.get('config._config_file')
+    local name = private_interfaces.get('config._instance_name')
+    if path == nil or name == nil then
+        log.warn('This Tarantool cannot restart in place: start this node again')
+        -- os.exit() would wait for the first box.cfg() to end.
+        ffi.C._exit(1)
+    end
+    os.setenv('TT_CONFIG', path)
+    os.setenv('TT_INSTANCE_NAME', name)
+end
+
 -- Runs Tarantool again with `arguments`; without any, as this node of Tarantool 3. Does not return. `purpose` completes
 -- "Restarting to".
 function process.restart(purpose, arguments)
     log.warn('Restarting to %s', purpose)
     if arguments == nil then
-        -- Tarantool 3 does not keep its command line, but reads the same from the environment.
-        local config = require('config')
-        os.setenv('TT_CONFIG', config._config_file)
-        os.setenv('TT_INSTANCE_NAME', config._instance_name)
+        pass_command_line()
     end
     local executable = fio.readlink('/proc/self/exe')
     local words = {executable, unpack(arguments or {})}

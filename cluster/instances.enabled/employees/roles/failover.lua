@@ -58,7 +58,7 @@ local function stop_all()
     running = {}
 end
 
--- Tarantool 3.4 and later also call this at a shutdown, which needs resign().
+-- Tarantool also calls this at a shutdown, which needs resign().
 function role.stop()
     if not process.is_stopping() then
         stop_all()

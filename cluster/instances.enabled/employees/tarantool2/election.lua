@@ -21,6 +21,7 @@ local commitment = require('tarantool2.commitment')
 local follower = require('tarantool2.follower')
 local heartbeats = require('tarantool2.heartbeats')
 local leader = require('tarantool2.leader')
+local log_order = require('tarantool2.log_order')
 local log_position = require('tarantool2.log_position')
 local peers = require('replicaset.peers')
 local replication_recovery = require('replicaset.replication_recovery')
@@ -148,7 +149,7 @@ election.transfer = {
 }
 
 -- The engine of replicaset/leadership.lua.
-local engine = {has_synchronous_spaces = false}
+local engine = {has_synchronous_spaces = false, wait_before_write = log_order.wait}
 election.leadership = engine
 
 -- A leader without a quorum loses its lease well before the others elect another.

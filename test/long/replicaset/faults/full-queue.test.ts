@@ -132,17 +132,9 @@ describe('With the default config.yaml', needs('Tarantool 3'), () => {
     expect(await gateways[0].ask('{ notes { totalCount } }')).toEqual({ notes: { totalCount: 11 } });
   });
 
-  test('a script reads the options that the role has taken over, and its own values are kept', async () => {
+  test('the queue has no limit, also after a reload', async () => {
     const { leader } = await findRoles(cluster());
-    const setAndRead = `
-      local former = box.cfg.checkpoint_wal_threshold
-      box.cfg({checkpoint_wal_threshold = 2 * former, replication_synchro_queue_max_size = 2 ^ 24})
-      return {former, box.cfg.checkpoint_wal_threshold, box.cfg.replication_synchro_queue_max_size}`;
-    expect(await cluster().evaluate(leader, setAndRead)).toEqual([
-      512 * mebibyte,
-      1024 * mebibyte,
-      16 * mebibyte,
-    ]);
+    expect(await cluster().evaluate(leader, readLimit)).toBe(0);
     await cluster().evaluate(leader, reload);
     expect(await cluster().evaluate(leader, readLimit)).toBe(0);
   });

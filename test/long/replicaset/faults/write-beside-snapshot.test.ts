@@ -1,6 +1,7 @@
 /**
- * Tarantool can log a write before the position of a snapshot or a join that lacks its row: replicaset/log_order.lua. That needs a
- * write, the beginning of the snapshot or join, and a second write in one callback of the event loop, which these tests arrange.
+ * Tarantool 2.6 can log a write before the position of a snapshot or a join that lacks its row: tarantool2/log_order.lua. That needs
+ * a write, the beginning of the snapshot or join, and a second write in one callback of the event loop, which these tests arrange.
+ * Tarantool 3 needs no guard, which these tests confirm.
  *
  * @module-tag tarantool-2 Tarantool 2.6 has its own guard.
  */
@@ -11,20 +12,6 @@ import { needs } from '../../../support/needs.js';
 import { employeesOn, waitForLinks } from '../../../support/replication.js';
 
 const cluster = useCluster();
-
-/** Lua: writes like a background job, whose transaction has called a function of catalog/triggers.lua, and is repeated after a conflict. */
-const writeAsJob = (mode: string) => `function(name)
-    local function write()
-        require('records.catalog.triggers').${mode}()
-        box.space.employees:insert({1e9 + require('digest').crc32(name), name, 'Clerk', 1})
-    end
-    while true do
-        local has_committed, err = pcall(box.atomic, write)
-        if has_committed then return end
-        assert(err.code == box.error.TRANSACTION_CONFLICT, err)
-        require('fiber').sleep(0)
-    end
-end`;
 
 /** Lua functions that add an employee, and return when that is acknowledged. */
 const writers = {
@@ -41,8 +28,6 @@ const writers = {
   'another program': `function(name)
       box.space.employees:insert({1e9 + require('digest').crc32(name), name, 'Clerk', 1})
   end`,
-  'a job without events': writeAsJob('skip_transaction'),
-  'a job without any trigger': writeAsJob('skip_all'),
 };
 
 /** Lua: the function of Tarantool behind `box.snapshot`. It begins a snapshot without a timer, as a join begins its copy. */
@@ -99,12 +84,6 @@ test.for([
   expectRowsAfterSnapshot,
 );
 
-test.for(['another program', 'a job without events', 'a job without any trigger'] as const)(
-  'a row that %s writes beside an unguarded snapshot survives a restart',
-  needs('Tarantool 3'),
-  (writer) => expectRowsAfterSnapshot({ kind: 'unguarded', snapshot: unguardedSnapshot, writer }),
-);
-
 interface SnapshotCase {
   readonly kind: string;
   readonly snapshot: string;
@@ -158,27 +137,6 @@ test(
     expect(await cluster().evaluate(follower, hasFunctions)).toEqual([true, true]);
   },
 );
-
-test('nodes that are registered as a read view opens get different ids', needs('Tarantool 3'), async () => {
-  const leader = await cluster().waitForLeader();
-  // Like Tarantool at the end of a copy, each fiber takes the lowest free id.
-  const registerThree = `
-    local fiber = require('fiber')
-    local ids = {}
-    local function register()
-        local member = box.space._cluster:insert({#box.info.replication + 1, require('uuid').str()})
-        table.insert(ids, member.id)
-    end
-    box.space.employees:insert({1e10, 'Makes a snapshot necessary', 'Clerk', 1})
-    local fibers = {fiber.new(${unguardedSnapshot}), fiber.new(register), fiber.new(register), fiber.new(register)}
-    for _, each in ipairs(fibers) do each:set_joinable(true) end
-    for _, each in ipairs(fibers) do assert(each:join()) end
-    for _, id in ipairs(ids) do box.space._cluster:delete(id) end
-    table.sort(ids)
-    return ids`;
-
-  expect(await cluster().evaluate(leader, registerThree)).toEqual([4, 5, 6]);
-});
 
 test('a snapshot that snapshot.by.wal_size asks for has the rows of a program that cannot wait', async () => {
   const leader = await cluster().waitForLeader();

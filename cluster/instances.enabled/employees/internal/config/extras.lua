@@ -7,6 +7,9 @@ local extras = {}
 -- The time that a leader gets to begin the copy for a new node, beyond Tarantool's own timeouts.
 local COPY_MARGIN_SECONDS = 2
 
+-- The options that config.yaml gives this node, with its {{ variables }} as they are written. config:get() works only after box.cfg().
+local configured_options
+
 -- Returns an absolute path, because box.cfg() changes the working directory.
 local function resolve_directory(options, directory)
     local fio = require('fio')
@@ -28,8 +31,9 @@ end
 -- Tarantool would configure vshard after it has created the users, and so while the other nodes join. vshard creates its schema in many
 -- transactions, and ends the process if one of them fails, as when a node that has just joined is slow to confirm it.
 local function configure_vshard_before_joins()
-    if not box.info.ro then
-        require('internal.config.applier.sharding').stage_2.apply(require('config'))
+    local configure_vshard = require('replicaset.private_interfaces').get('internal.config.applier.sharding')
+    if configure_vshard ~= nil and not box.info.ro then
+        configure_vshard(require('config'))
     end
 end
 
@@ -90,8 +94,17 @@ local function start_empty(node_start)
     stop_watching()
 end
 
--- Replaces the first box.cfg(). `configuration` is that of this node, which config:get() returns only later.
-local function start(options, configuration)
+-- Only Tarantool's own copy of the options has the passwords that variables supply.
+local function list_users()
+    local configuration = require('replicaset.private_interfaces').get('config._configdata')
+    if configuration ~= nil then
+        return configuration:get('credentials.users') or {}
+    end
+    return (configured_options.credentials or {}).users or {}
+end
+
+-- Replaces the first box.cfg().
+local function start(options)
     local founding_permit = require('replicaset.founding_permit')
     local memory_limit = require('replicaset.memory_limit')
     -- The leader must know the limit of a starting node, too: records/rebuild/obstacles.lua.
@@ -100,10 +113,11 @@ local function start(options, configuration)
     local node_start = {
         options = options,
         nodes = list_nodes(options),
+        roles = configured_options.roles or {},
         directories = {snapshots = directory, logs = resolve_directory(options, options.wal_dir)},
     }
     if #require('replicaset.files').find(directory, '*.snap') == 0 then
-        require('replicaset.exposure').assert_private(configuration:get('iproto.listen') or {}, configuration:get('credentials.users') or {})
+        require('replicaset.exposure').assert_private(options.listen ~= nil and options.listen or {}, list_users())
         start_empty(node_start)
     elseif require('replicaset.joins.unfinished_join').is_marked(directory, options.instance_name) then
         require('replicaset.joins.learner').resume(node_start)
@@ -112,6 +126,8 @@ local function start(options, configuration)
     end
     founding_permit.revoke()
     memory_limit.watch()
+    -- Other programs can write before the roles are loaded.
+    require('replicaset.local_writes').guard()
 end
 
 -- A source of options, like config.yaml. Tarantool asks it at each start and reload, and prefers what earlier sources have set.
@@ -122,6 +138,7 @@ local function create_default_source()
         name = 'defaults of roles.records',
         type = 'instance',
         sync = function(_, _, configured)
+            configured_options = configured
             defaults = default_options.of(configured)
         end,
         get = function()
@@ -131,22 +148,22 @@ local function create_default_source()
 end
 
 function extras.initialize(config)
+    require('replicaset.private_interfaces').check()
     config:_register_source(create_default_source())
     -- Notes the working directory before process.work_dir changes it.
     require('replicaset.process')
     require('records.releases.withheld_spaces').install()
     -- Tarantool stores the users, and vshard its schema, before the roles are loaded.
     require('replicaset.health.synchronous_schema').start()
-    require('replicaset.log_order').guard_schema()
     require('replicaset.head_start').install()
-    require('replicaset.joins.unfinished_join').accept_snapshot(config._instance_name)
+    require('replicaset.joins.unfinished_join').accept_snapshot()
     -- A node can be elected, and take writes of other programs, before the roles are loaded.
     require('records.rebuild.mirror').start()
     local cfg = box.cfg
     box.cfg = function(options)
         box.cfg = cfg
         local stop_broadcasting = require('replicaset.load_progress').broadcast()
-        start(options, config._configdata)
+        start(options)
         stop_broadcasting()
     end
     require('replicaset.process').has_start_hook = true

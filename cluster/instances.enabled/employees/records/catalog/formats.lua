@@ -3,6 +3,7 @@
 -- When a field is added, Tarantool checks all rows, unless the field is nullable and of type `any`. So schema/format_changes.lua adds
 -- a field to a large space as `any`. The real type is then in the key `checked_as`, and a constraint that is named after the type
 -- enforces it (values/type_constraint.lua). This module hides that encoding from all other code.
+local private_interfaces = require('replicaset.private_interfaces')
 local revisions = require('records.catalog.revisions')
 local type_constraint = require('records.values.type_constraint')
 
@@ -21,10 +22,13 @@ end
 -- Tarantool's own box.schema.space.format, which allow_editing() wraps.
 local builtin_format
 
---- Lets migrations and other programs edit the result of space:format(), and store it again. Tarantool 3.3 returns the id of
+--- Lets migrations and other programs edit the result of space:format(), and store it again. Tarantool 3 returns the id of
 --- the function of a constraint, but accepts only its name. Idempotent.
 function formats.allow_editing()
-    builtin_format = builtin_format or box.schema.space.format
+    builtin_format = builtin_format or private_interfaces.get('box.schema.space.format')
+    if builtin_format == nil then
+        return
+    end
     rawset(box.schema.space, 'format', function(space_id, new_format)
         if new_format ~= nil then
             return builtin_format(space_id, new_format)

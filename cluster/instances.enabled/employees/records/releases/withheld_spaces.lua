@@ -1,12 +1,13 @@
--- Keeps a large declaration out of the processing of config.yaml by Tarantool 3. Since version 3.6, that walks through all settings of
--- the roles several times for each node, to look for {{ variables }}. With 400 spaces it takes seconds without a yield, and so causes
--- elections.
+-- Keeps a large declaration out of the processing of config.yaml by Tarantool 3. That walks through all settings of the roles several
+-- times for each node, to look for {{ variables }}. With 400 spaces it takes seconds without a yield, and so causes elections.
 --
 -- Tarantool's private method config:_store() then gets a placeholder for each space. The spaces are put back wherever the public
--- methods can show them. For a small declaration, and in older versions, no private method is replaced.
+-- methods can show them. For a small declaration, no private method is replaced.
 local fio = require('fio')
 local log = require('log')
 local msgpack = require('msgpack')
+local private_interfaces = require('replicaset.private_interfaces')
+local tarantool_versions = require('replicaset.tarantool_versions')
 local yaml = require('yaml')
 
 local withheld_spaces = {}
@@ -20,8 +21,6 @@ local MIN_LARGE_VALUES = 500
 local MAX_PARSED_BYTES = 32 * 1024
 -- Where `roles_cfg` of an instance is, in a conditional section. Also ends the walk through a cycle of YAML aliases.
 local MAX_SCOPE_DEPTH = 8
--- The releases of Tarantool that the tests run with, and that walk through the settings.
-local TESTED_RELEASES = {['3.8'] = true}
 
 -- Counts the values in all `roles_cfg` of a parsed file, until they are many.
 local function has_large_settings(file)
@@ -60,8 +59,8 @@ local function parse_short_file(path)
 end
 
 -- True unless the file shows that the declaration is small. Tarantool itself reports an invalid file.
-local function can_be_large(config)
-    local is_read, file = pcall(parse_short_file, config._config_file)
+local function can_be_large()
+    local is_read, file = pcall(parse_short_file, private_interfaces.get('config._config_file'))
     if not is_read or type(file) ~= 'table' or file.include ~= nil then
         return true
     end
@@ -178,25 +177,21 @@ local function put_back_everywhere(config_data, cluster_config, withholding)
 end
 
 local function store_without_spaces(config, instance_config, cluster_config, ...)
-    local store = getmetatable(config).__index._store
+    local store = private_interfaces.get('config._store')
     local withholding = {overridden = find_overridden(cluster_config, 1, {}, {}), spaces = {}, count = 0}
     store(config, withhold(instance_config, 1, withholding), withhold(cluster_config, 1, withholding), ...)
 
-    local has_succeeded, err = pcall(put_back_everywhere, config._configdata, cluster_config, withholding)
+    local config_data = private_interfaces.get('config._configdata')
+    local has_succeeded, err = pcall(put_back_everywhere, config_data, cluster_config, withholding)
     if not has_succeeded then
         log.warn('Tarantool %s must process all spaces of config.yaml, which can take seconds: %s', _TARANTOOL, err)
         store(config, instance_config, cluster_config, ...)
     end
 end
 
-local function walks_through_settings()
-    local major, minor = _TARANTOOL:match('^(%d+)%.(%d+)')
-    return tonumber(major) > 3 or (tonumber(major) == 3 and tonumber(minor) >= 6)
-end
-
 -- Decides for the next reading of config.yaml. Without a field of its own, `config` has the method of its metatable.
 local function replace_store_if_large(config)
-    if can_be_large(config) then
+    if can_be_large() then
         config._store = store_without_spaces
     else
         config._store = nil
@@ -207,16 +202,12 @@ local is_installed = false
 
 --- Takes effect whenever Tarantool reads config.yaml from now on. Idempotent.
 function withheld_spaces.install()
-    if is_installed or not walks_through_settings() then
-        return
-    end
-    local config = require('config')
-    local methods = (getmetatable(config) or {}).__index
-    if type(methods) ~= 'table' or methods._store == nil then
+    if is_installed or private_interfaces.get('config._store') == nil then
         return
     end
     is_installed = true
 
+    local config = require('config')
     replace_store_if_large(config)
     -- A reload can bring the first large declaration.
     local reload = config.reload
@@ -229,8 +220,8 @@ end
 --- Returns the version of Tarantool if its private method is replaced, although no test has run with that release. Otherwise nil.
 function withheld_spaces.find_untested_version()
     local is_replaced = is_installed and require('config')._store == store_without_spaces
-    if is_replaced and not TESTED_RELEASES[_TARANTOOL:match('^%d+%.%d+')] then
-        return _TARANTOOL:match('^[%d.]+')
+    if is_replaced and tarantool_versions.is_untested() then
+        return tarantool_versions.get_running()
     end
     return nil
 end

@@ -3,6 +3,7 @@
 -- can slow these calls down indefinitely. This module frees the versions in the background on every node, and has replacements for
 -- the slow calls.
 local clock = require('clock')
+local private_interfaces = require('replicaset.private_interfaces')
 local slices = require('records.storage.slices')
 
 -- A job of storage/sweeper.lua, which calls sweep(), and waits `idle_pause` seconds when nothing is left to do.
@@ -18,7 +19,9 @@ local STEPS_PER_CLOCK_CHECK = 256
 -- The CPU time of one sweep.
 local SWEEP_SECONDS = 1e-3
 
-local CAN_COLLECT = box.internal.memtx_tx_gc ~= nil
+local HAS_VERSIONS = not _TARANTOOL:startswith('2.')
+-- Without this function, only later transactions free the versions.
+local collect_versions = private_interfaces.get('box.internal.memtx_tx_gc')
 
 -- The number of versions on this node after the last sweep.
 local remaining_count = 0
@@ -30,7 +33,7 @@ local is_probed = {}
 --- Returns the number of row versions on this node. Tarantool calls them stories.
 ---@return integer
 function row_versions.count()
-    if not CAN_COLLECT then
+    if not HAS_VERSIONS then
         return 0
     end
     local tuples = box.stat.memtx.tx().mvcc.tuples
@@ -42,11 +45,11 @@ end
 function row_versions.sweep()
     local initial_count = row_versions.count()
     remaining_count = initial_count
-    if initial_count > FEW_VERSIONS then
+    if collect_versions ~= nil and initial_count > FEW_VERSIONS then
         local slice = slices.start(SWEEP_SECONDS)
         local steps = 0
         repeat
-            box.internal.memtx_tx_gc(STEPS_PER_CLOCK_CHECK)
+            collect_versions(STEPS_PER_CLOCK_CHECK)
             steps = steps + STEPS_PER_CLOCK_CHECK
         until steps > initial_count or slice:is_over()
         remaining_count = row_versions.count()

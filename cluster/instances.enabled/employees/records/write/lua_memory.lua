@@ -23,7 +23,7 @@ local large_write_count = 0
 --- Reads `lua.memory`. Called with each configuration.
 function lua_memory.configure()
     if not _TARANTOOL:startswith('2.') then
-        scarce_bytes = SCARCE_RATIO * require('internal.alloc').getlimit()
+        scarce_bytes = SCARCE_RATIO * tonumber(require('config'):get('lua.memory'))
     end
 end
 

@@ -26,6 +26,8 @@ local SPACE_OPTIONS = 6
 -- At the first start of a replica set: the number of its members, until all are registered.
 ---@type integer?
 local expected_members
+-- The id of the last transaction that has changed the schema.
+local changing_transaction_id
 
 -- True if changes are made synchronous now: an elected leader owns the synchronous queue, and the replica set is not being
 -- founded.
@@ -44,7 +46,7 @@ end
 -- True if a statement is sent to the other nodes. Tarantool refuses a synchronous transaction that has only local rows.
 ---@param space_id integer
 ---@param row table a tuple that a statement has written or deleted there
-local function is_replicated(space_id, row)
+function synchronous_schema.is_replicated(space_id, row)
     if space_id == system_spaces.SPACE then
         return row[SPACE_OPTIONS].type ~= 'temporary'
     elseif space_id == system_spaces.INDEX or space_id == system_spaces.TRUNCATE then
@@ -72,7 +74,7 @@ local function make_synchronous_if_replicated(space_id, row)
     if row == nil or box.session.type() == 'applier' then
         return
     end
-    if is_active() and is_replicated(space_id, row) then
+    if is_active() and synchronous_schema.is_replicated(space_id, row) then
         synchronous_schema.make_transaction_synchronous()
     end
 end
@@ -82,7 +84,18 @@ end
 ---@param row table? the tuple that the statement has written or deleted
 function synchronous_schema.covers(space_id, row)
     local changes_schema = system_spaces.OF_SCHEMA[space_id] ~= nil and row ~= nil
-    return changes_schema and is_active() and is_replicated(space_id, row)
+    return changes_schema and is_active() and synchronous_schema.is_replicated(space_id, row)
+end
+
+-- True if the open transaction has changed the schema. A yield would then abort it.
+---@return boolean
+function synchronous_schema.has_changed_schema()
+    return box.txn_id() == changing_transaction_id
+end
+
+local function after_change(space_id, row)
+    changing_transaction_id = box.txn_id()
+    make_synchronous_if_replicated(space_id, row)
 end
 
 local function set_trigger(space_id, handler)
@@ -96,7 +109,7 @@ function synchronous_schema.start()
         return
     end
     for space_id in pairs(system_spaces.OF_SCHEMA) do
-        set_trigger(space_id, function(old, new) make_synchronous_if_replicated(space_id, new or old) end)
+        set_trigger(space_id, function(old, new) after_change(space_id, new or old) end)
     end
 end
 

@@ -48,6 +48,7 @@ local IS_OWN_ROLE = {['roles.records'] = true, ['roles.failover'] = true}
 ---@field options table the options of box.cfg() that config.yaml results in
 ---@field nodes {uri: string}[] all nodes of config.yaml
 ---@field directories DataDirectories
+---@field roles string[]
 
 ---@class Membership
 ---@field members table[] the rows of the leader's `_cluster`
@@ -313,9 +314,10 @@ local function connect_as_voter(options)
 end
 
 -- Loading the modules does not yield. On a busy host, a member would miss its heartbeats meanwhile, and the leader could resign.
-local function load_roles()
+---@param roles string[]
+local function load_roles(roles)
     fiber.extend_slice(LOAD_SLICE_SECONDS)
-    for _, role in ipairs(require('config')._configdata:get('roles') or {}) do
+    for _, role in ipairs(roles) do
         if IS_OWN_ROLE[role] then
             require(role)
         end
@@ -328,7 +330,7 @@ end
 ---@param start NodeStart
 local function become_member(start)
     log.info('Joining: this node has the data, and catches up with the leader')
-    load_roles()
+    load_roles(start.roles)
     local leader = catch_up(start.nodes)
     register(leader)
     local has_name = request_name(leader, start.options.instance_name)

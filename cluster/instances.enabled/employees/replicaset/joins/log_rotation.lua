@@ -7,7 +7,6 @@ local fibers = require('replicaset.fibers')
 local files = require('replicaset.files')
 local fio = require('fio')
 local log = require('log')
-local safe_snapshots = require('replicaset.safe_snapshots')
 
 local log_rotation = {}
 
@@ -53,7 +52,6 @@ end
 -- Returns a function that stops watching.
 ---@return fun()
 function log_rotation.watch()
-    safe_snapshots.start()
     return fibers.loop('log_rotation', function()
         rotate_for_new_replica()
         fiber.sleep(CHECK_INTERVAL_SECONDS)

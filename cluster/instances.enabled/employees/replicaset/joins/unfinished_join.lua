@@ -6,15 +6,16 @@ local fibers = require('replicaset.fibers')
 local files = require('replicaset.files')
 local fio = require('fio')
 local log = require('log')
-local safe_snapshots = require('replicaset.safe_snapshots')
+local private_interfaces = require('replicaset.private_interfaces')
 local xlog = require('xlog')
 
-local has_reader, snapshot_reader = pcall(require, 'internal.config.utils.snapshot')
+local snapshot_reader = private_interfaces.get('internal.config.utils.snapshot')
+local instance_name = private_interfaces.get('config._instance_name')
 
 local unfinished_join = {}
 
 -- False if this version of Tarantool reads the names of a snapshot in an unknown way.
-unfinished_join.CAN_RESUME = has_reader and type(snapshot_reader.get_names) == 'function'
+unfinished_join.CAN_RESUME = snapshot_reader ~= nil and instance_name ~= nil
 
 local CLUSTER_ID = 320
 
@@ -76,7 +77,6 @@ end
 ---@param directory string
 ---@param name string
 function unfinished_join.finish(directory, name)
-    safe_snapshots.guard_calls()
     fibers.start('unfinished_join', function()
         local is_saved, err = pcall(box.snapshot)
         if is_saved then
@@ -88,17 +88,16 @@ function unfinished_join.finish(directory, name)
 end
 
 -- Makes Tarantool's configuration take the name from the marker. Must be called before it reads config.yaml.
----@param name string
-function unfinished_join.accept_snapshot(name)
+function unfinished_join.accept_snapshot()
     if not unfinished_join.CAN_RESUME then
         return
     end
     local get_names = snapshot_reader.get_names
     snapshot_reader.get_names = function(path, ...)
         local names = get_names(path, ...)
-        if names.instance_name == nil and unfinished_join.is_marked(fio.dirname(path), name) then
-            names.instance_name = name
-            names.peers[name] = names.instance_uuid
+        if names.instance_name == nil and unfinished_join.is_marked(fio.dirname(path), instance_name) then
+            names.instance_name = instance_name
+            names.peers[instance_name] = names.instance_uuid
         end
         return names
     end
@@ -123,6 +122,9 @@ end
 ---@param directories DataDirectories
 ---@return JoinProgress
 function unfinished_join.read_progress(directories)
+    if not unfinished_join.CAN_RESUME then
+        error('This Tarantool cannot resume the join of this node. Let the join end with the Tarantool that has begun it', 0)
+    end
     local snapshots = files.find(directories.snapshots, '*.snap')
     local snapshot = snapshots[#snapshots]
     local progress = {uuid = tostring(snapshot_reader.get_names(snapshot).instance_uuid), has_name = false}

@@ -7,7 +7,6 @@ local fibers = require('replicaset.fibers')
 local files = require('replicaset.files')
 local fio = require('fio')
 local log = require('log')
-local synchronous_queue = require('replicaset.synchronous_queue')
 
 local safe_snapshots = {}
 
@@ -17,24 +16,11 @@ local NEVER_BYTES = 1e18
 local CHECK_INTERVAL_SECONDS = 0.5
 -- Each attempt on a nearly full disk takes the room that the log needs.
 local RETRY_SECONDS = 30
-local FULL_QUEUE_POLL_SECONDS = 0.001
 
-local are_calls_guarded = false
-local is_started = false
+-- `snapshot.by.wal_size`, of which Tarantool is not told.
+local max_log_bytes = NEVER_BYTES
 -- The position of the log at the last check that found no snapshot due.
 local checked_signature
-
--- Ends with a timer, and then nothing waits for room in the synchronous queue. Raises an error if there is no such moment.
-local function wait_for_safe_moment()
-    local deadline = fiber.clock() + (box.cfg.replication_synchro_timeout or 0)
-    fiber.sleep(0)
-    while synchronous_queue.is_at_limit() do
-        if fiber.clock() > deadline then
-            error('A snapshot could lose rows now, because the synchronous queue is full. Remove replication.synchro_queue_max_size', 0)
-        end
-        fiber.sleep(FULL_QUEUE_POLL_SECONDS)
-    end
-end
 
 -- Returns the size of the logs since the last snapshot. A log is named after its first position, and a snapshot begins a new log.
 ---@return number
@@ -54,7 +40,6 @@ end
 
 local function take_snapshot_if_due()
     local signature = box.info.signature
-    local max_log_bytes = tonumber(box.cfg.checkpoint_wal_threshold)
     if signature == checked_signature or max_log_bytes >= NEVER_BYTES then
         return
     end
@@ -71,30 +56,21 @@ local function take_snapshot_if_due()
     end
 end
 
---- Makes box.snapshot() safe for all callers. Idempotent. Must be called after box.cfg().
-function safe_snapshots.guard_calls()
-    if are_calls_guarded then
-        return
-    end
-    are_calls_guarded = true
-
-    local take_snapshot = box.snapshot
-    box.snapshot = function()
-        wait_for_safe_moment()
-        return take_snapshot()
-    end
+local function keep_threshold(bytes)
+    max_log_bytes = tonumber(bytes)
+    return NEVER_BYTES
 end
 
---- Makes all snapshots of a node safe. Idempotent. Must be called by a role, and can yield.
+--- Makes all snapshots of a node safe. Must be called once, after the first box.cfg().
 function safe_snapshots.start()
-    if is_started then
-        return
+    local take_snapshot = box.snapshot
+    box.snapshot = function()
+        fiber.sleep(0)
+        return take_snapshot()
     end
-    is_started = true
-    synchronous_queue.start()
-    safe_snapshots.guard_calls()
 
-    box_options.take_over('checkpoint_wal_threshold', NEVER_BYTES)
+    box_options.intercept('checkpoint_wal_threshold', keep_threshold)
+    box.cfg({checkpoint_wal_threshold = box.cfg.checkpoint_wal_threshold})
     fibers.loop('snapshots', function()
         fiber.sleep(CHECK_INTERVAL_SECONDS)
         take_snapshot_if_due()
