@@ -1,16 +1,11 @@
 /*
  * Judges the doubtful options of config.yaml against the Tarantool versions of the nodes. An option is doubtful if
- * it is unknown, was added in a later release than 3.0.0, or needs the Enterprise edition.
+ * it is unknown, is missing in a supported release, or needs the Enterprise edition.
  */
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import type { DoubtfulOption } from '../../config/options/doubtful-options.js';
 import { listedReleases } from '../../config/options/option-names.js';
-import {
-  compareVersions,
-  meetsCondition,
-  getReleaseSeries,
-  findRequiredUpgrade,
-} from '../../config/options/versions.js';
+import { compareVersions, getReleaseSeries, meetsCondition } from '../../config/options/versions.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
 type Cluster = Pick<ClusterDefinition, 'doubtfulOptions' | 'isSelectOnly'>;
@@ -49,12 +44,12 @@ export function checkOptions(cluster: Cluster, versions: readonly string[]): rea
   });
 }
 
-/** Captures `3.7.1` in `3.7.1` and in `3.7.1-0-gabc123`, a build with 0 commits after the tag of the release. */
+/** Captures `3.9.1` in `3.9.1` and in `3.9.1-0-gabc123`, a build with 0 commits after the tag of the release. */
 const releasePattern = /^(\d+\.\d+\.\d+)(?:-0-g[\da-f]+)?$/;
 
 /**
- * Returns the release number of a version whose options we know. Null for Tarantool 2, for a release that is newer
- * than our lists of options, and for a development build.
+ * Returns the release number of a version whose options we know. Null for Tarantool 2, for a release that our
+ * lists of options do not cover, and for a development build.
  */
 function findKnownRelease(version: string): string | null {
   const release = releasePattern.exec(version)?.[1];
@@ -68,16 +63,26 @@ function findKnownRelease(version: string): string | null {
 /** Returns the problems of one option. `releases` are the Tarantool releases of the nodes that read it; empty if they are unknown. */
 function judgeOption(option: DoubtfulOption, releases: readonly string[]): readonly CheckVerdict[] {
   const { path } = option;
-  if (option.kind === 'enterprise')
-    return [warning(`${path} needs Tarantool Enterprise`, 'remove it, unless the nodes run that edition')];
   if (option.kind === 'unknown') return [judgeUnknownOption(path, option.likely, releases)];
+  if (option.kind === 'enterprise') return judgeEnterpriseOption(path, option.openSince, releases);
 
-  // The option was added after 3.0.0. For each series of Tarantool, such as 3.3, `since` has the first release with the option.
-  return releases.flatMap((release) => {
-    const upgrade = findRequiredUpgrade(release, option.since);
-    if (upgrade === undefined) return [];
-    return error(`${path} is not an option of Tarantool ${release}`, `remove it, or upgrade to ${upgrade}`);
-  });
+  return listOlderReleases(releases, option.since).map((release) =>
+    error(`${path} is not an option of Tarantool ${release}`, `remove it, or upgrade to ${option.since}`),
+  );
+}
+
+const listOlderReleases = (releases: readonly string[], than: string): readonly string[] =>
+  releases.filter((release) => compareVersions(release, than) < 0);
+
+function judgeEnterpriseOption(
+  path: string,
+  openSince: string | null,
+  releases: readonly string[],
+): readonly CheckVerdict[] {
+  const fix = 'remove it, unless the nodes run that edition';
+  if (openSince === null) return [warning(`${path} needs Tarantool Enterprise`, fix)];
+  if (listOlderReleases(releases, openSince).length === 0) return [];
+  return [warning(`before Tarantool ${openSince}, ${path} needs Tarantool Enterprise`, fix)];
 }
 
 function judgeUnknownOption(

@@ -1,9 +1,9 @@
 import { findSimilarName } from '../../base/edit-distance.js';
 import { asObject } from '../../base/json.js';
 import { type ConfigMap, asText } from '../scopes.js';
-import { enterpriseOptions, laterOptions, optionNames } from './option-names.js';
+import { enterpriseOptions, laterOptions, optionNames, tlsOptions } from './option-names.js';
 
-/** An option in config.yaml that at least one release or edition of Tarantool 3 refuses, whatever its value. */
+/** An option in config.yaml that at least one supported release or edition of Tarantool 3 refuses, whatever its value. */
 export type DoubtfulOption = OptionLocation & Doubt;
 
 interface OptionLocation {
@@ -16,10 +16,10 @@ interface OptionLocation {
 type Doubt =
   /** No known release has the option. `likely` is the name that was probably meant; null if no known name is similar. */
   | { readonly kind: 'unknown'; readonly likely: string | null }
-  /** The option was added after 3.0.0. For each series of releases, such as 3.3.x, `since` has the first release with the option. */
-  | { readonly kind: 'later'; readonly since: readonly string[] }
-  /** Only Tarantool Enterprise has the option. */
-  | { readonly kind: 'enterprise' };
+  /** Releases before `since` lack the option. */
+  | { readonly kind: 'later'; readonly since: string }
+  /** Only Tarantool Enterprise has the option: before the release `openSince`, or in all releases if that is null. */
+  | { readonly kind: 'enterprise'; readonly openSince: string | null };
 
 /** Describes the map of config.yaml that is being searched. */
 interface MapContext extends Pick<OptionLocation, 'condition'> {
@@ -143,10 +143,12 @@ function listItems(collection: unknown, path: string): readonly { path: string; 
 /** Returns what a known option needs: a later release, the Enterprise edition, both or neither. */
 function findRestrictions(schemaPath: string, value: unknown): readonly Doubt[] {
   const doubts: Doubt[] = [];
-  for (const [releases, options] of Object.entries(laterOptions)) {
-    if (splitWords(options).includes(schemaPath)) doubts.push({ kind: 'later', since: splitWords(releases) });
+  for (const [since, options] of Object.entries(laterOptions)) {
+    if (splitWords(options).includes(schemaPath)) doubts.push({ kind: 'later', since });
   }
   // The Community edition accepts an Enterprise option as long as its value is null.
-  if (value !== null && enterpriseOptions.test(schemaPath)) doubts.push({ kind: 'enterprise' });
+  if (value === null) return doubts;
+  if (enterpriseOptions.test(schemaPath)) doubts.push({ kind: 'enterprise', openSince: null });
+  if (tlsOptions.paths.test(schemaPath)) doubts.push({ kind: 'enterprise', openSince: tlsOptions.openSince });
   return doubts;
 }

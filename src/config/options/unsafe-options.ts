@@ -1,4 +1,4 @@
-/* Finds the options of config.yaml that Tarantool accepts, but with which the nodes can lose rows, differ, or return lost rows. */
+/* Finds the options of config.yaml that Tarantool accepts, but with which the nodes can lose rows, differ, return lost rows, or not serve. */
 import { ConfigError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
 import { formatMebibytes } from '../../base/quantities.js';
@@ -22,6 +22,12 @@ const minQueueBytes = 64 * 2 ** 20;
 
 /** Values that replace a safe default. */
 const unsafeValues = [
+  {
+    section: 'compat',
+    name: 'box_cfg_replication_mode',
+    values: ['new'],
+    effect: 'no space or transaction can ask for a quorum, so the role refuses all writes',
+  },
   {
     section: 'compat',
     name: 'replication_synchro_timeout',
@@ -52,6 +58,12 @@ const unsafeValues = [
     name: 'skip_conflict',
     values: [true],
     effect: 'a node that differs drops the rows of the leader in silence',
+  },
+  {
+    section: 'security',
+    name: 'auth_type',
+    values: ['pap-sha256'],
+    effect: 'a login needs TLS, which the gateway does not use with the nodes',
   },
   {
     section: 'wal',
@@ -91,7 +103,12 @@ export function assertSafeOptions(config: {
 
 function checkOptions(options: ConfigMap, voterCount: number): readonly UnsafeOption[] {
   const read: ReadOption = (section, name) => valueAt(options, section, name) ?? undefined;
-  const found = [...checkValues(read), checkQueueLimit(read), checkQuorum(read, voterCount)];
+  const found = [
+    ...checkValues(read),
+    checkQueueLimit(read),
+    checkQuorum(read, voterCount),
+    checkTls(options),
+  ];
   return found.filter((option) => option !== null);
 }
 
@@ -101,6 +118,19 @@ function checkValues(read: ReadOption): readonly UnsafeOption[] {
     if (value === undefined) return [];
     return { risk: `${section}.${name} is ${String(value)}: ${effect}`, fix: 'remove the option' };
   });
+}
+
+/** Other programs can use TLS on a further address of `iproto.listen`. */
+function checkTls(options: ConfigMap): UnsafeOption | null {
+  const listen = valueAt(options, 'iproto', 'listen');
+  const peer = valueAt(options, 'iproto', 'advertise', 'peer');
+  const firstListened: unknown = Array.isArray(listen) ? listen[0] : undefined;
+  const address = asObject(asObject(peer)['uri'] == null ? firstListened : peer);
+  if (valueAt(address, 'params', 'transport') !== 'ssl') return null;
+  return {
+    risk: 'the address of a node for its peers has the transport ssl: the roles and the gateway connect without TLS, so joins and early elections fail',
+    fix: 'put an address without TLS first in iproto.listen, and advertise that one',
+  };
 }
 
 function checkQuorum(read: ReadOption, voterCount: number): UnsafeOption | null {
@@ -129,7 +159,7 @@ function checkQueueLimit(read: ReadOption): UnsafeOption | null {
   const isUnlimited = bytes === 0;
   if (isUnlimited || bytes >= minQueueBytes) return null;
   return {
-    risk: `replication.synchro_queue_max_size is ${asText(limit)}: large writes can fill that queue, and a snapshot or a join can then lose rows`,
+    risk: `replication.synchro_queue_max_size is ${asText(limit)}: large writes can fill that queue, and a change of the leader can then lose rows`,
     fix: `remove the option, or raise it to ${minQueueBytes} (${formatMebibytes(minQueueBytes)})`,
   };
 }

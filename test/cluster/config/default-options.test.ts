@@ -6,8 +6,9 @@ import { type Adjust, sectionOf, writeOperations } from '../../../tools/testkit/
 import { run } from '../../support/adopted.js';
 import { TestCluster, useCluster } from '../../support/cluster.js';
 import { startGateway } from '../../support/gateway.js';
-import { needs } from '../../support/needs.js';
+import { isTarantoolAtLeast, needs } from '../../support/needs.js';
 import { buildPlainConfig } from '../../support/plain-config.js';
+import { writeRequest } from '../../support/writes.js';
 
 const accounts = {
   fields: [
@@ -113,6 +114,30 @@ test('a node fences strictly, and rolls back no write after a timeout', needs('T
   const read = `return {box.cfg.election_fencing_mode, require('compat').replication_synchro_timeout:is_new(), box.cfg.memtx_use_mvcc_engine}`;
   expect(await cluster().evaluate('a1', read)).toEqual(['strict', true, true]);
 });
+
+// Older releases lack the option.
+if (isTarantoolAtLeast('3.10'))
+  test('a node with replication.mode says why it takes no write', async () => {
+    const own = await TestCluster.start({ names: ['a1'] });
+    onTestFinished(() => own.stop());
+    async function restartWith(adjust: Adjust): Promise<void> {
+      await own.kill('a1');
+      await own.reconfigure(adjust);
+      await own.restart('a1');
+      await own.waitForLeader();
+    }
+
+    await restartWith((config) => {
+      sectionOf(config, 'compat')['box_cfg_replication_mode'] = 'new';
+      sectionOf(config, 'replication')['mode'] = 'sync';
+    });
+    const add = writeRequest('add', { rows: [[3, 'Ann', 'Clerk', 1]] });
+    expect(await own.call('a1', 'records.write', add)).toMatchObject({
+      status: 'rejected',
+      message: expect.stringContaining('needs compat.box_cfg_replication_mode: old'),
+    });
+    await restartWith(() => undefined);
+  });
 
 test('a node without the role gets nothing, and no user is invented', async () => {
   const list = `local of = require('replicaset.default_options').of

@@ -43,14 +43,14 @@ test.each([
 
 test('maps of the user can have any key', () => {
   const yaml = '{app: {cfg: {a: {b: 1}}}, roles_cfg: {a: {b: 1}}, labels: {a: b}, log: {modules: {a: info}}}';
-  expect(findingsOf(yaml, '3.3.5')).toEqual([]);
+  expect(findingsOf(yaml, '3.8.3')).toEqual([]);
 });
 
 test.each([
-  [['3.3.5-0-g5fc82b85d6'], 'error'],
-  [['3.9.0', '3.8.0'], 'error'],
+  [['3.10.0-0-g5fc82b85d6'], 'error'],
+  [['3.11.0', '3.8.3'], 'error'],
   [[], 'warning'],
-  [['2.6.0-0-g47aa4e01e', '3.3.6', '3.10.0', '3.4.0-entrypoint-12-gabc'], 'warning'],
+  [['2.6.0-0-g47aa4e01e', '3.8.4', '3.11.0', '3.10.0-entrypoint-12-gabc'], 'warning'],
 ])('an unknown option with the versions %j: %s', (versions, level) => {
   for (const name of ['colour', 'constructor', 'leader'])
     expect(findingsOf(`${name}: 1`, ...versions)).toEqual([
@@ -59,18 +59,18 @@ test.each([
 });
 
 test('a later option is an error only for a release that lacks it', () => {
-  const yaml = 'compat: {skip_replication_names: old}';
+  const yaml = 'iproto: {drop_stale_connections: true}';
   expect(findingsOf(yaml)).toEqual([]);
-  expect(findingsOf(yaml, '3.2.4', '3.3.5', '3.4.3', '3.7.0')).toEqual([]);
-  expect(findingsOf(yaml, '3.3.5', '3.4.2', '3.4.2')).toEqual([
-    'error: compat.skip_replication_names is not an option of Tarantool 3.4.2',
+  expect(findingsOf(yaml, '3.9.0', '3.10.0')).toEqual([]);
+  expect(findingsOf(yaml, '3.10.0', '3.8.3', '3.8.3')).toEqual([
+    'error: iproto.drop_stale_connections is not an option of Tarantool 3.8.3',
   ]);
 });
 
 test('a section of conditional concerns only the releases that apply it', () => {
-  const yaml = 'conditional: [{if: tarantool_version >= 3.4.0, memtx: {use_sort_data: true}}]';
-  expect(findingsOf(yaml, '3.3.5', '3.5.0')).toEqual([]);
-  expect(findingsOf(yaml, '3.4.0')).toEqual([expect.stringMatching(/^error: conditional\[0\]\.memtx/)]);
+  const yaml = 'conditional: [{if: tarantool_version >= 3.9.0, app: {thread_group: tx}}]';
+  expect(findingsOf(yaml, '3.8.3', '3.10.0')).toEqual([]);
+  expect(findingsOf(yaml, '3.9.1')).toEqual([expect.stringMatching(/^error: conditional\[0\]\.app/)]);
 });
 
 test.each([
@@ -85,8 +85,16 @@ test.each([
 });
 
 test('an option of Tarantool Enterprise is a warning', () => {
-  expect(findingsOf('security: {auth_type: chap-sha1, auth_delay: 1, auth_retries: null}', '3.3.5')).toEqual([
+  expect(findingsOf('security: {auth_type: chap-sha1, auth_delay: 1, auth_retries: null}', '3.8.3')).toEqual([
     'warning: security.auth_delay needs Tarantool Enterprise',
+  ]);
+});
+
+test('TLS needs Tarantool Enterprise only before 3.9', () => {
+  const yaml = 'iproto: {listen: [{uri: a}, {uri: b, params: {transport: ssl, ssl_key_file: key}}]}';
+  expect(findingsOf(yaml, '3.9.0', '3.10.0')).toEqual([]);
+  expect(findingsOf(yaml, '3.8.3', '3.10.0')).toEqual([
+    'warning: before Tarantool 3.9.0, iproto.listen[1].params.ssl_key_file needs Tarantool Enterprise',
   ]);
 });
 
@@ -114,5 +122,5 @@ const files = ['cluster', 'deploy', 'examples/blog', 'test/compatibility'].flatM
 
 test.each(files)('%s has no finding', (path) => {
   expect(parseTarantoolYaml(read(path)).problems).toEqual([]);
-  expect(findingsOf(read(path), '3.3.5', '3.8.0')).toEqual([]);
+  expect(findingsOf(read(path), '3.8.3', '3.10.0')).toEqual([]);
 });
