@@ -127,16 +127,17 @@ describe('the check of private interfaces', needs('Tarantool 3'), () => {
   });
 });
 
-describe('a node', needs('Tarantool 3'), () => {
-  /** Lets a node run `lua` before Tarantool reads config.yaml. */
-  async function preload(cluster: TestCluster, node: string, lua: string): Promise<void> {
-    const path = join(cluster.directory, `preload-${node}.lua`);
-    await writeFile(path, lua);
-    cluster.setEnvironment(node, { TT_PRELOAD: path });
-  }
-  const readLog = (cluster: TestCluster, node: string) =>
-    readFile(join(cluster.dataDirectory(node), 'node.log'), 'utf8');
+/** Lets a node run `lua` before Tarantool reads config.yaml. */
+async function preload(cluster: TestCluster, node: string, lua: string): Promise<void> {
+  const path = join(cluster.directory, `preload-${node}.lua`);
+  await writeFile(path, lua);
+  cluster.setEnvironment(node, { TT_PRELOAD: path });
+}
 
+const readLog = (cluster: TestCluster, node: string) =>
+  readFile(join(cluster.dataDirectory(node), 'node.log'), 'utf8');
+
+describe('a node', needs('Tarantool 3'), () => {
   test('misses nothing on this Tarantool, and leaves its data alone on one that it refuses', async () => {
     const cluster = await TestCluster.start({ names: ['a1'] });
     onTestFinished(() => cluster.stop());

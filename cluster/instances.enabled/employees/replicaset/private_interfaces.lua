@@ -26,7 +26,7 @@ local INTERFACES = {
         name = 'struct datetime',
         find = function()
             -- values/times.lua passes the first two fields by their positions.
-            local time = ffi.new('struct datetime', 1, 2)
+            local time = ffi.new('struct datetime', 1, 2) --[[@as table]]
             return time.epoch == 1 and time.nsec == 2 and time.tzoffset == 0 and time.tzindex == 0
         end,
     },

@@ -57,7 +57,7 @@ local function take_snapshot_if_due()
 end
 
 local function keep_threshold(bytes)
-    max_log_bytes = tonumber(bytes)
+    max_log_bytes = assert(tonumber(bytes))
     return NEVER_BYTES
 end
 

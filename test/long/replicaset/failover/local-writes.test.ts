@@ -1,4 +1,4 @@
-/* A write that is logged but not replicated must not end the synchronous queue of a node: replicaset/local_writes.lua. */
+/* A write that is logged but not replicated must not end the synchronous queue of a node: replicaset/health/local_writes.lua. */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
@@ -26,6 +26,9 @@ const begin = (write: string) => `
       local has_succeeded, err = pcall(function() ${write} end)
       outcome = has_succeeded or tostring(err)
   end)`;
+
+const setDelay = (trigger: string) =>
+  `require('trigger').set('box.space.shared.on_replace', 'test', ${trigger})`;
 
 describe('While a write waits for its quorum', needs('Tarantool 3'), () => {
   const cluster = useCluster();
@@ -86,8 +89,6 @@ describe('While a write waits for its quorum', needs('Tarantool 3'), () => {
     const leader = await cluster().waitForLeader();
     const followers = cluster().names.filter((name) => name !== leader);
     // The followers take one write at a time, so the other writes lack their quorum.
-    const setDelay = (trigger: string) =>
-      `require('trigger').set('box.space.shared.on_replace', 'test', ${trigger})`;
     for (const name of followers)
       await cluster().evaluate(name, setDelay("function() require('fiber').sleep(0.005) end"));
     const keepWriting = `

@@ -127,7 +127,7 @@ local function start(options)
     founding_permit.revoke()
     memory_limit.watch()
     -- Other programs can write before the roles are loaded.
-    require('replicaset.local_writes').guard()
+    require('replicaset.health.local_writes').guard()
 end
 
 -- A source of options, like config.yaml. Tarantool asks it at each start and reload, and prefers what earlier sources have set.

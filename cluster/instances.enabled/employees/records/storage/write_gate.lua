@@ -1,7 +1,7 @@
 -- The gate that a write passes before each of its transactions. In this order, it waits:
 --
 -- 1. for a lagging follower, if the write is bulk work: at most FOLLOWER_PAUSE_SECONDS;
--- 2. while a node needs an empty synchronous queue (replicaset/queue_drain.lua), or joins the replica set
+-- 2. while a node needs an empty synchronous queue (replicaset/health/queue_drain.lua), or joins the replica set
 --    (replicaset/joins/admission.lua);
 -- 3. while the transaction of a long write yields (storage/long_writes.lua), because a commit would force it to start again;
 -- 4. for the next iteration of the event loop, if this iteration is long already; and while the synchronous queue has no room
@@ -15,7 +15,7 @@ local fibers = require('replicaset.fibers')
 local leadership = require('replicaset.leadership')
 local lines = require('records.storage.lines')
 local long_writes = require('records.storage.long_writes')
-local queue_drain = require('replicaset.queue_drain')
+local queue_drain = require('replicaset.health.queue_drain')
 local synchronous_queue = require('replicaset.synchronous_queue')
 
 local write_gate = {}

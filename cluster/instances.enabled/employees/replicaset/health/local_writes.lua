@@ -5,7 +5,7 @@
 -- A node whose queue ends so takes the next change of the leader for a split brain, also after a restart (tarantool/tarantool#14035).
 -- So a local transaction waits until the queue is empty, and then passes it by.
 local fiber = require('fiber')
-local queue_drain = require('replicaset.queue_drain')
+local queue_drain = require('replicaset.health.queue_drain')
 local synchronous_schema = require('replicaset.health.synchronous_schema')
 local system_spaces = require('replicaset.system_spaces')
 local tarantool_versions = require('replicaset.tarantool_versions')
