@@ -108,7 +108,7 @@ describe('the check of private interfaces', needs('Tarantool 3'), () => {
       })
       .map(([, symbol, internal, module, field]) => symbol ?? internal ?? module ?? `config.${field}`);
     const required = listInterfaces('interface.without == nil');
-    const onlyOnTarantool2 = ['box.internal.schema_version'];
+    const onlyOnTarantool2 = ['box.internal.schema_version', 'box_txn_id'];
 
     expect(used).toContain('box_tuple_ref');
     expect(used.filter((name) => ![...required, ...onlyOnTarantool2].includes(name))).toEqual([]);

@@ -86,7 +86,7 @@ local INTERFACES = {
 -- The C functions that this application calls by Tarantool's own declarations for the FFI.
 local DECLARED_FUNCTIONS = {
     'box_index_get', 'box_index_max', 'box_index_min', 'box_iterator_free', 'box_iterator_next', 'box_tuple_bsize', 'box_tuple_field',
-    'box_tuple_field_count', 'box_tuple_ref', 'box_tuple_to_buf', 'box_tuple_unref', 'box_txn_id', 'box_txn_make_sync',
+    'box_tuple_field_count', 'box_tuple_ref', 'box_tuple_to_buf', 'box_tuple_unref', 'box_txn_make_sync',
 }
 -- The C functions that their callers declare.
 local EXPORTED_FUNCTIONS = {'box_index_iterator', 'box_tuple_compare_with_key', 'box_tuple_format_default', 'box_tuple_new'}
