@@ -67,9 +67,10 @@ describe('the module config', needs('Tarantool 3'), () => {
 
   test('check warns only if the method is replaced on an untested version', async () => {
     await waitForSchema(cluster());
+    await lua(`rawset(_G, 'version', _TARANTOOL) _TARANTOOL = '3.10.9-0-g0'`);
     expect(await operate(cluster(), 'check')).not.toContain('config-reader');
 
-    await lua(`rawset(_G, 'version', _TARANTOOL) _TARANTOOL = '3.99.1-0-g0'`);
+    await lua(`_TARANTOOL = '3.99.1-0-g0'`);
     const output = await operate(cluster(), 'check');
     await lua('_TARANTOOL = version');
     const hasWarning = /^warning +config-reader +a1: .* Tarantool 3\.99\.1/m.test(output);
