@@ -4,7 +4,6 @@ import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { releaseEnvironment } from '../../../tools/testkit/sharded-nodes.js';
-import { run } from '../../support/adopted.js';
 import { startGateway } from '../../support/gateway.js';
 import { needs } from '../../support/needs.js';
 import { bucketCount, ShardedCluster } from '../../support/sharded-cluster.js';
@@ -19,6 +18,11 @@ const notes = {
   rows: ids.map((id) => [id]),
 };
 const fieldCount = 'return #box.space._bucket:format()';
+/** Leaves `_bucket` as releases before 0.1.41 have written it. */
+const storeOldSchema = `
+  local format = box.space._bucket:format()
+  box.space._bucket:format({format[1], format[2], format[3]})
+  box.space._schema:replace({'vshard_version', 0, 1, 16, 0})`;
 
 let cluster: ShardedCluster;
 
@@ -37,8 +41,6 @@ const waitForBuckets = (shard: string, expected: object) =>
       timeout: 30_000,
     })
     .toMatchObject(expected);
-
-const preparing = (text: string) => ({ preparing: expect.stringContaining(text) });
 
 async function expectAllNotes(): Promise<void> {
   const gateway = await startGateway(cluster.nodes);
@@ -61,60 +63,43 @@ afterEach(async ({ task }) => {
 });
 afterAll(() => cluster.nodes.stop());
 
-test('no buckets are created with 0.1.36, and check says so', async () => {
-  await restartWith('0.1.36', 'a1', 'b1');
-  for (const shard of cluster.shards)
-    await waitForBuckets(shard, { readable: '', ...preparing('vshard 0.1.36 is too old') });
-  const { output } = await run(['check'], { CLUSTER_CONFIG: cluster.nodes.definition.path });
-  expect(output).toContain('vshard 0.1.36 is too old: upgrade to 0.1.41');
+test('a storage refuses 0.1.40, and says what to do', () => {
+  const { tarantool } = cluster.nodes;
+  const check = (version: string, role: string) => {
+    const script = `
+      package.path = '${bundledApplicationDir}/?.lua;' .. package.path
+      io.write(select(2, pcall(require('records.catalog.vshard_version').assert_supported, {'${role}'})) or 'accepted')
+      os.exit()`;
+    const env = { ...process.env, ...releaseEnvironment(tarantool, version) };
+    return execFileSync(tarantool.path, ['-e', script], { env, encoding: 'utf8' });
+  };
+  expect(check('0.1.40', 'storage')).toContain(
+    'vshard 0.1.40 is too old: a shard needs 0.1.41 or later. Run "tt rocks install vshard 1.0.0"',
+  );
+  expect([check('0.1.40', 'router'), check('0.1.41', 'storage')]).toEqual(['accepted', 'accepted']);
 });
 
-test('a leader upgrades the schema of vshard, which it did not lead at its start', async () => {
-  expect(await cluster.evaluate('shard-a', fieldCount)).toBe(3);
-  await restartWith('0.1.41', 'a1');
+test('the buckets are created with 0.1.41', async () => {
+  await restartWith('0.1.41', 'a1', 'b1');
   await waitForBuckets('shard-a', { readable: '1-30', preparing: null });
-  expect(await cluster.evaluate('shard-a', fieldCount)).toBe(4);
+  await waitForBuckets('shard-b', { readable: '', preparing: null });
 });
 
-test('no bucket arrives on a shard with 0.1.40', async () => {
-  await restartWith('0.1.40', 'b1');
-  await waitForBuckets('shard-b', preparing('vshard 0.1.40 is too old'));
-  expect(await cluster.trySending(2, 'shard-b')).toContain('cannot move now: vshard 0.1.40');
-  await waitForBuckets('shard-a', { active: bucketCount });
-});
+test.each(['0.1.41', '0.1.42', '1.0.0'])(
+  'no bucket leaves while `_bucket` has an old schema, which a leader with %s upgrades',
+  async (version) => {
+    await cluster.evaluate('shard-a', storeOldSchema);
+    expect(await cluster.trySending(2, 'shard-b')).toContain('updating the schema');
+    await restartWith(version, 'a1');
+    await waitForBuckets('shard-a', { readable: '1-30', preparing: null });
+    expect(await cluster.evaluate('shard-a', fieldCount)).toBe(4);
+  },
+);
 
-test('buckets move when both shards have the current schema, and not before', async () => {
-  await restartWith('0.1.42', 'a1', 'b1');
+test('buckets move in both directions between 0.1.41 and 1.0.0', async () => {
   await cluster.moveBucket(2, 'shard-b');
-  expect(await cluster.evaluate('shard-b', fieldCount)).toBe(4);
-  const sendWithOldSchema = `
-    local schema = require('vshard.storage.schema')
-    local current = schema.current_version
-    schema.current_version = function() return type(current()) == 'number' and 3 or schema.version_make({0, 1, 16, 0}) end
-    local _, first, second = pcall(vshard.storage.bucket_send, 2, 'shard-a')
-    schema.current_version = current
-    return tostring(second or first)`;
-  expect(await cluster.evaluate('shard-b', sendWithOldSchema)).toContain('updating the schema');
-  await expectAllNotes();
-});
-
-test.each(['0.1.36', '0.1.40'])('shards with %s serve their buckets, and move none', async (version) => {
-  await restartWith(version, 'a1', 'b1');
-  for (const shard of cluster.shards) await waitForBuckets(shard, preparing(`vshard ${version} is too old`));
-  expect(await cluster.trySending(2, 'shard-a')).toContain(`Bucket 2 cannot move now: vshard ${version}`);
-  await expectAllNotes();
-});
-
-test('no bucket moves while a follower has an older release than its leader', async () => {
-  await cluster.nodes.addNodes(['c1', 'c2', 'c3']);
-  await restartWith('0.1.42', 'a1', 'b1', 'c1', 'c2', 'c3');
-  await cluster.moveBucket(3, 'shard-c');
-  const follower = (await cluster.leaderOf('shard-c')) === 'c1' ? 'c2' : 'c1';
-  await restartWith('0.1.40', follower);
-  await waitForBuckets('shard-c', preparing(`the vshard of ${follower} is too old`));
-  expect(await cluster.trySending(3, 'shard-a')).toContain('Bucket 3 cannot move now');
-  await restartWith('0.1.42', follower);
-  await cluster.moveBucket(3, 'shard-a');
+  await cluster.moveBucket(3, 'shard-b');
+  await cluster.moveBucket(2, 'shard-a');
   await expectAllNotes();
 });
 

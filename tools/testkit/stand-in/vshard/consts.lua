@@ -4,8 +4,8 @@ for status in ('active pinned readonly sending sent receiving garbage'):gmatch('
 end
 
 return {
-    -- The stand-in for an earlier release differs only in its schema and its services.
-    VERSION = os.getenv('STAND_IN_VERSION') or '0.1.42',
+    -- The stand-in for an earlier release differs only in its schema, and in when it stores that.
+    VERSION = os.getenv('STAND_IN_VERSION') or '1.0.0',
     BUCKET = statuses,
     BUCKET_EVENT = {RECV = 'bucket_data_recv_txn', GC = 'bucket_data_gc_txn'},
 }

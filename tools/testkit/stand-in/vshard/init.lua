@@ -6,14 +6,14 @@ local consts = require('vshard.consts')
 local exports = require('vshard.storage.exports')
 local leadership = require('replicaset.leadership')
 local moves = require('vshard.moves')
-local schema = require('vshard.storage.schema')
 
 -- Seconds.
 local INTERVAL = 0.1
 
-local services = {bucket_test_send = consts.VERSION >= '0.1.41' and function() end or nil}
+local services = {bucket_test_send = function() end}
 
 local settings
+local has_stored_schema = false
 local internal = {errinj = moves.pauses}
 
 local function target_of(name)
@@ -34,7 +34,27 @@ local function rebalance(own)
     end
 end
 
+-- For Tarantool 2.6. On Tarantool 3, a founder creates the role later, and with these privileges.
+local function grant_functions()
+    if not box.schema.role.exists('sharding') then
+        return
+    end
+    for name in pairs(exports.log[1].funcs) do
+        box.schema.role.grant('sharding', 'execute', 'function', name, {if_not_exists = true})
+    end
+end
+
+local function store_schema()
+    exports.deploy_funcs(exports.log[1])
+    grant_functions()
+    buckets.create_schema(consts.VERSION >= '0.1.41' and 4 or 3)
+    has_stored_schema = true
+end
+
 local function work(own)
+    if consts.VERSION >= '1.0.0' and not has_stored_schema and not box.info.ro then
+        store_schema()
+    end
     if buckets.has_schema() and leadership.may_write() then
         moves.recover()
         if settings.rebalancer_mode ~= 'off' and moves.is_rebalancing then
@@ -53,21 +73,18 @@ local function work_forever(own)
     end
 end
 
--- For Tarantool 2.6. On Tarantool 3, a founder creates the role later, and with these privileges.
-local function grant_functions()
-    if not box.schema.role.exists('sharding') then
-        return
-    end
-    for name in pairs(exports.log[1].funcs) do
-        box.schema.role.grant('sharding', 'execute', 'function', name, {if_not_exists = true})
-    end
-end
-
--- As in vshard, only a node that is writable now gets the schema.
+-- As in vshard before 1.0.0, only a node that is writable now gets the schema.
 local function cfg(options, instance)
     for name, shard in pairs(options.sharding) do
         if shard.replicas[instance] ~= nil then
-            internal.this_replicaset = {id = name}
+            if _TARANTOOL:startswith('2.') then
+                require('records.catalog.sharding_config').replace({
+                    bucket_count = options.bucket_count,
+                    index_name = options.shard_index or 'bucket_id',
+                    shard_name = name,
+                    shards = options.sharding,
+                })
+            end
             moves.configure(options.sharding, name)
             if settings == nil then
                 fiber.new(work_forever, name)
@@ -77,9 +94,7 @@ local function cfg(options, instance)
     settings, internal.current_cfg = options, options
     buckets.index_name = options.shard_index or 'bucket_id'
     if not box.info.ro then
-        exports.deploy_funcs(exports.log[1])
-        grant_functions()
-        buckets.create_schema(schema.latest_version)
+        store_schema()
     end
 end
 

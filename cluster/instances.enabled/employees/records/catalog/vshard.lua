@@ -1,8 +1,9 @@
 -- The only module that calls vshard. Tarantool loads and configures vshard before the roles, if config.yaml has `sharding`.
 local fiber = require('fiber')
 local members = require('replicaset.members')
-local net_box = require('net.box')
+local sharding_config = require('records.catalog.sharding_config')
 local validation = require('records.values.validation')
+local vshard_version = require('records.catalog.vshard_version')
 
 local vshard = {}
 
@@ -23,23 +24,22 @@ local TIMES = {
     WAIT_LSN_STEP = 0.005,
 }
 
--- Seconds.
-local CONFIRMATION_TIMEOUT, FOLLOWER_TIMEOUT = 0.25, 1
+-- Seconds that a new leader gives vshard for its schema, before it tries again.
+local SCHEMA_TIMEOUT = 10
 
--- Earlier releases do not wait for followers before a move, and cannot tell after a failover which copy of a bucket is newer.
-local MIN_VERSION = '0.1.41'
 local IS_BUCKET_TYPE = validation.set({'unsigned', 'integer', 'number'})
 
 local storage
 local is_paused = false
 
--- Before a move, vshard asks the followers whether the bucket is read-only. They can have that row without its confirmation,
--- and their refusal would end the whole pass of the rebalancer.
-local function waiting_for_confirmation(call)
+-- Before a move, vshard asks each follower whether the bucket is read-only, and a refusal ends the whole pass of the rebalancer. So the
+-- follower replies only when it has that state, for as long as the leader waits. vshard's own wait for the followers is not enough: it
+-- does not wait for the confirmation of the row, and in releases up to 1.0.0 it stops at the first unused replica id.
+local function waiting_for_replication(call)
     return function(name, ...)
-        local deadline = fiber.clock() + CONFIRMATION_TIMEOUT
+        local deadline = fiber.clock() + TIMES.DEFAULT_BUCKET_SYNC_TIMEOUT
         for _, bucket in ipairs(name == 'bucket_test_send' and (...) or {}) do
-            while (box.space._bucket:get(bucket) or {}).status == 'active' and fiber.clock() < deadline do
+            while (box.space._bucket:get(bucket) or {}).status ~= 'readonly' and fiber.clock() < deadline do
                 fiber.sleep(0.001)
             end
         end
@@ -47,15 +47,20 @@ local function waiting_for_confirmation(call)
     end
 end
 
--- `on_event(kind, space_name)` is called in each transaction that receives or collects rows. Does nothing on a node that is no storage.
+-- Called with each configuration. `on_event(kind, space_name)` is called in each transaction that receives or collects rows.
+-- Does nothing on a node that is no storage.
 function vshard.attach(on_event)
-    local loaded = rawget(_G, 'vshard')
-    local internal = loaded and loaded.storage and loaded.storage.internal
-    if storage ~= nil or internal == nil or internal.current_cfg == nil then
+    if storage == nil and rawget(_G, 'vshard') == nil then
         return
     end
-    storage = loaded.storage
-    storage._call = waiting_for_confirmation(storage._call)
+    sharding_config.refresh()
+    if storage ~= nil or sharding_config.get() == nil then
+        return
+    end
+    -- A reload can have added `sharding` to a running node.
+    vshard_version.assert_supported({'storage'})
+    storage = _G.vshard.storage
+    storage._call = waiting_for_replication(storage._call)
     storage.on_bucket_event(function(event, _, data)
         on_event(event == 'bucket_data_recv_txn' and 'receive' or 'collect', data.spaces[1])
     end)
@@ -63,36 +68,8 @@ end
 
 -- For backup/open.lua, which runs no vshard: the catalog then takes the data for that of a shard. No bucket can move.
 function vshard.assume(bucket_count, shard_index)
-    storage = {internal = {current_cfg = {bucket_count = bucket_count, shard_index = shard_index}}}
-end
-
-local function number_of(version)
-    local major, minor, patch = version:match('(%d+)%.(%d+)%.(%d+)')
-    return (major * 1000 + minor) * 1000 + patch
-end
-
-function vshard.is_older_than(version)
-    return storage ~= nil and number_of(_G.vshard.consts.VERSION) < number_of(version)
-end
-
-function vshard.too_old(subject)
-    return ('%s is too old: upgrade to %s or later, or no buckets are created or moved'):format(subject, MIN_VERSION)
-end
-
-function vshard.version_problem()
-    return vshard.is_older_than(MIN_VERSION) and vshard.too_old('vshard ' .. _G.vshard.consts.VERSION) or nil
-end
-
--- Whether another member has MIN_VERSION; nil if it cannot tell now. No call returns the version, but that one added this service.
-function vshard.is_supported_on(name)
-    local connection = net_box.connect(vshard.shards()[vshard.shard_name()].replicas[name].uri, {wait_connected = false})
-    local options = {timeout = FOLLOWER_TIMEOUT}
-    local done, err = pcall(connection.call, connection, 'vshard.storage._call', {'bucket_test_send', {}, options}, options)
-    connection:close()
-    if done or tostring(err):find('attempt to call') then
-        return done
-    end
-    return nil
+    sharding_config.replace({bucket_count = bucket_count, index_name = shard_index or 'bucket_id', shards = {}})
+    storage = {}
 end
 
 function vshard.shorten_waits()
@@ -106,11 +83,11 @@ function vshard.is_on()
 end
 
 function vshard.bucket_count()
-    return storage.internal.current_cfg.bucket_count
+    return sharding_config.get().bucket_count
 end
 
 function vshard.index_name()
-    return storage and storage.internal.current_cfg.shard_index or 'bucket_id'
+    return storage and sharding_config.get().index_name or 'bucket_id'
 end
 
 -- The index by which vshard moves the rows of a space, or nil.
@@ -120,24 +97,15 @@ function vshard.index_of(space)
 end
 
 function vshard.shard_name()
-    return storage.internal.this_replicaset.id
+    return sharding_config.get().shard_name
 end
 
--- {name -> {weight, replicas = {name -> {uri}}}}
+---@return table<string, Shard>
 function vshard.shards()
-    return storage.internal.current_cfg.sharding
+    return sharding_config.get().shards
 end
 
--- True if config.yaml has an instance with the sharding role `router`. Tarantool 2.6 runs none.
-function vshard.has_routers()
-    local config = package.loaded.config
-    for name in pairs(config and config.instances and config:instances() or {}) do
-        if validation.set(config:get('sharding.roles', {instance = name}) or {}).router then
-            return true
-        end
-    end
-    return false
-end
+vshard.has_routers = sharding_config.has_routers
 
 function vshard.hold(bucket)
     return storage.bucket_refrw(bucket) == true
@@ -147,15 +115,28 @@ function vshard.release(bucket)
     storage.bucket_unrefrw(bucket)
 end
 
--- Without the fields that its release adds to `_bucket`, vshard can remove a bucket from both sides of a move.
+-- Data that an older vshard has written lacks the field `opts` of `_bucket`. Without it, vshard can remove a bucket from both sides of
+-- a move.
 function vshard.has_current_schema()
-    local schema = package.loaded['vshard-ee.storage.schema'] or package.loaded['vshard.storage.schema']
-    return box.space._bucket ~= nil and schema.current_version() >= schema.latest_version
+    local field = box.space._bucket ~= nil and box.space._bucket:format()[4]
+    return field and field.name == 'opts' or false
 end
 
--- vshard creates and upgrades its schema only on a node that is writable while it is configured. With elections, none may ever be.
-function vshard.update_schema()
-    storage.cfg(storage.internal.current_cfg, members.self())
+-- On a new leader: returns when vshard has created or upgraded its schema, which it does as soon as the node is writable.
+function vshard.wait_for_schema()
+    if vshard_version.is_older_than('1.0.0') and not vshard.has_current_schema() then
+        -- These releases do so only while they are configured. With elections, no node may be writable at that time.
+        storage.cfg(storage.internal.current_cfg, members.self())
+    end
+    local deadline = fiber.clock() + SCHEMA_TIMEOUT
+    while not vshard.has_current_schema() do
+        if box.info.ro then
+            box.error(box.error.READONLY)
+        elseif fiber.clock() > deadline then
+            error(('vshard has not stored its schema within %d s; its lines in this log say why'):format(SCHEMA_TIMEOUT), 0)
+        end
+        fiber.sleep(0.001)
+    end
 end
 
 -- A new leader recovers no bucket until every member has answered, the failed one too, because it could lack changes of an

@@ -68,10 +68,7 @@ end
 -- `previous` and `row` are tuples of `_bucket`. `names` are those of the sharded spaces. `link` is like log.append_link().
 function moves.record(previous, row, names, link)
     local bucket, before, state = row[1], previous[2], row[2]
-    if vshard.is_older_than('0.1.39') then
-        -- The node would exit, because the transaction changes another space. Only a move from before the roles gets here.
-        return
-    elseif state == 'sending' then
+    if state == 'sending' then
         hand_over(bucket, names)
     elseif before == 'sending' and HAS_LEFT[state] then
         link_to_receiver(bucket, previous[3], names, link)

@@ -34,9 +34,7 @@ end
 
 -- With an asynchronous `_bucket`, a new leader could serve a bucket that the last one has given away.
 local function ensure_bucket_space()
-    if not vshard.has_current_schema() then
-        vshard.update_schema()
-    end
+    vshard.wait_for_schema()
     if leadership.has_synchronous_spaces() and not box.space._bucket.is_sync then
         write_pause.alter('_bucket', function() box.space._bucket:alter({is_sync = true}) end)
     end
@@ -107,7 +105,6 @@ end
 
 -- Continues after the last leader. vshard lets a new bucket begin only as `receiving`.
 local function create_buckets()
-    -- By itself: a follower with vshard before 0.1.39 exits if a transaction changes `_bucket` and another space.
     commit(function() box.space._schema:replace({buckets.FOUNDER}) end)
     for first = box.space._bucket:count() + 1, buckets.count(), BATCH do
         commit(function()
@@ -122,7 +119,7 @@ end
 
 local function found_or_join()
     if box.space._schema:get(buckets.FOUNDER) ~= nil then
-        return vshard.version_problem() or create_buckets()
+        return create_buckets()
     elseif not bucket_states.is_empty() then
         return nil
     end
@@ -133,7 +130,7 @@ local function found_or_join()
         -- An application that does so at the same time would create each bucket twice.
         return 'waiting for a router to call vshard.router.bootstrap()'
     end
-    return vshard.version_problem() or obstacle or create_buckets()
+    return obstacle or create_buckets()
 end
 
 -- The bucket count with which this shard has joined the cluster; nil until then.

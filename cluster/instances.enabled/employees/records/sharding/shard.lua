@@ -104,8 +104,7 @@ local function preparing()
         return ('sharding.bucket_count must stay %d'):format(count)
     end
     local is_updating = leadership.may_write() and not (schema.is_ensured() and vshard.has_current_schema())
-    return inspect_spaces().first_conflict or vshard.version_problem() or followers.version_problem()
-        or inspect_spaces().unprepared or (is_updating and 'updating the schema' or nil)
+    return inspect_spaces().first_conflict or inspect_spaces().unprepared or (is_updating and 'updating the schema' or nil)
         or leadership.may_write() and schema.can_differ() and 'completing a release: every host needs the same config.yaml' or nil
 end
 
@@ -118,7 +117,7 @@ local function guard(old, new)
     local is_arriving = old == nil and new[3] ~= nil
     local obstacle = (is_leaving or is_arriving) and preparing()
         or is_leaving and is_held and 'a backup is running'
-        or is_leaving and followers.departure_obstacle() or is_arriving and followers.arrival_obstacle()
+        or is_leaving and followers.departure_obstacle()
     if not obstacle and new[2] == 'sending' then
         obstacle = task_departure.prepare(new[1])
     end
@@ -162,7 +161,7 @@ local function tend()
     -- On every node, so that the trigger on `_bucket` is set before a move.
     local is_empty = bucket_states.is_empty()
     if not leadership.info().writable or box.space._bucket == nil then
-        return followers.forget_versions()
+        return
     elseif box.space._bucket.is_sync then
         vshard.skip_wait_for_members()
         founding.pin_home()
@@ -172,7 +171,6 @@ local function tend()
         backfill.defaults_in(bucket)
         arrived[bucket] = nil
     end
-    followers.ask_versions()
     if preparing() == nil then
         return (is_held and vshard.pause_rebalancer or vshard.resume_rebalancer)()
     end
