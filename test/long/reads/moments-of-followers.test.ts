@@ -5,7 +5,7 @@ import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { needs } from '../../support/needs.js';
 
-/* A replicated transaction can have empty statements, at which a trigger of its commit would crash Tarantool. */
+/* A follower learns the changes of a replicated transaction from the statements of its commit. */
 
 const items = {
   fields: fieldsOf('id:unsigned size:unsigned'),
@@ -65,7 +65,7 @@ describe('the moment of a follower', needs('Tarantool 3'), () => {
     expect(await cluster().evaluate(follower, listFormerSizes)).toEqual([20, 10]);
   });
 
-  test('is interrupted by a transaction that was waiting for its quorum when the first moment began', async () => {
+  test('has the changes of a transaction that was waiting for its quorum when the first moment began', async () => {
     await cluster().evaluate(follower, 'moment.expires_at = 0');
     const hasNoJournal = `return not require('records.changes.journals').are_open()`;
     await waitFor('the journal has ended', () => cluster().evaluate(follower, hasNoJournal));
@@ -88,6 +88,6 @@ describe('the moment of a follower', needs('Tarantool 3'), () => {
     await setQuorum(2);
 
     await waitForSize(12);
-    expect(await cluster().evaluate(follower, listFormerSizes)).toBe('TRY_AGAIN');
+    expect(await cluster().evaluate(follower, listFormerSizes)).toEqual([11]);
   });
 });

@@ -2,6 +2,7 @@
 --
 -- A log has each transaction before its fate is known. A later entry confirms it, or rolls it back. The reader of logs does not tell
 -- which transactions are synchronous, so all of them wait here for such an entry. A mark causes one every second.
+local statements = require('archive.statements')
 local xlog = require('xlog')
 
 local confirmed = {}
@@ -12,7 +13,9 @@ local LOCAL_GROUP = 1
 local OWNER_KEY = box.iproto.key.REPLICA_ID
 local LSN_KEY = box.iproto.key.LSN
 
-local IS_STATEMENT = {INSERT = true, REPLACE = true, UPDATE = true, DELETE = true, UPSERT = true}
+-- The types of entries that change no row: a statement that a trigger has skipped, and the term and vote of a node.
+local IS_WITHOUT_EFFECT = {NOP = true, RAFT = true}
+local UNKNOWN_TYPE = '%s has an entry of the type %s, which this version cannot replay with Tarantool %s'
 -- Changes of all other system spaces are synchronous: replicaset/health/synchronous_schema.lua.
 local IS_ASYNCHRONOUS_SYSTEM_SPACE = {_cluster = true, _sequence_data = true}
 
@@ -106,7 +109,7 @@ local function note_position(queue, header)
     return last_lsn == nil or header.lsn <= last_lsn + 1
 end
 
--- Returns a description if it has stopped at missing rows.
+-- Returns a description if it has stopped at missing rows, or at an entry of an unknown type.
 ---@param queue Queue
 ---@return string?
 local function read_log(queue, path)
@@ -120,8 +123,12 @@ local function read_log(queue, path)
         local decide = DECISIONS[header.type]
         if decide ~= nil then
             decide(queue, row.BODY)
-        elseif IS_STATEMENT[header.type] and header.group_id ~= LOCAL_GROUP then
-            table.insert(rows, row)
+        elseif statements.can_run(header.type) then
+            if header.group_id ~= LOCAL_GROUP then
+                table.insert(rows, row)
+            end
+        elseif not IS_WITHOUT_EFFECT[header.type] then
+            return UNKNOWN_TYPE:format(path, header.type, _TARANTOOL:match('^[%d.]+'))
         end
 
         -- A transaction of one row has no `tsn`, the id of a transaction.
@@ -136,7 +143,7 @@ local function read_log(queue, path)
 end
 
 -- Returns an iterator over the committed transactions in the logs at `paths`. Calls on_log_read() after each log.
--- If rows are missing, that call gets a description, and the iterator ends.
+-- If rows are missing or of an unknown type, that call gets a description, and the iterator ends.
 ---@param paths string[]
 ---@param on_log_read fun(damage: string?)
 ---@return fun(): LoggedTransaction?

@@ -57,13 +57,26 @@ local function read_upsert_operations(space, body)
     return operations
 end
 
+-- The key of a statement can be one of a secondary index: in a removal from vinyl, and if the statement has found no row.
+local function get_index(space, body)
+    return space.index[body.index_id or 0]
+end
+
+-- By the type of an entry of the log. Neither memtx nor vinyl accepts INSERT_ARROW. A truncation is a write to `_truncate`.
 local RUN_BY_TYPE = {
     INSERT = function(space, body) space:insert(body.tuple) end,
     REPLACE = function(space, body) space:replace(body.tuple) end,
-    DELETE = function(space, body) space:delete(body.key) end,
-    UPDATE = function(space, body) space:update(body.key, count_from_one(body.tuple, body.index_base)) end,
+    DELETE = function(space, body) get_index(space, body):delete(body.key) end,
+    UPDATE = function(space, body) get_index(space, body):update(body.key, count_from_one(body.tuple, body.index_base)) end,
     UPSERT = function(space, body) space:upsert(body.tuple, read_upsert_operations(space, body)) end,
+    DELETE_RANGE = function(space, body) get_index(space, body):delete_range(body.begin_key, body.end_key) end,
 }
+
+-- True if an entry of the log is a statement that run() can repeat.
+---@param entry_type string|integer A number if this release of Tarantool does not know the type.
+function statements.can_run(entry_type)
+    return RUN_BY_TYPE[entry_type] ~= nil
+end
 
 local function run_row(row)
     local space = box.space[row.BODY.space_id]

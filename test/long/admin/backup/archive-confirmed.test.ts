@@ -2,20 +2,33 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { bundledApplicationDir } from '../../../../src/node-setup/node-command.js';
-import { needs } from '../../../support/needs.js';
+import { isTarantoolAtLeast, needs } from '../../../support/needs.js';
+import {
+  bulkRemovals,
+  declareNotes,
+  fillNotes,
+  rangeDeletions,
+  statementKinds,
+} from '../../../support/statement-kinds.js';
 import { findTestTarantool } from '../../../support/tarantool.js';
 
 /* archive/confirmed.lua: a restore has only the transactions that the cluster has committed. */
 
 const tarantool = await findTestTarantool();
 
-/** Runs Lua that writes rows to the spaces `sync` and `async`. Returns the keys of the committed transactions in the log. */
-function findCommittedKeys(writes: string): unknown {
+/** Runs Lua in a new process, and returns what it has printed as JSON. */
+function runScript(script: string): unknown {
   const cwd = mkdtempSync(join(tmpdir(), 'confirmed-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
-  const script = `
+  const env = { ...process.env, LUA_PATH: `${bundledApplicationDir}/?.lua` };
+  return JSON.parse(execFileSync(tarantool.path, ['-e', script], { cwd, env, encoding: 'utf8' }));
+}
+
+/** Runs Lua that writes rows to the spaces `sync` and `async`. Returns the keys of the committed transactions in the log. */
+function findCommittedKeys(writes: string): unknown {
+  return runScript(`
     box.cfg({log_level = 'fatal', replication_synchro_quorum = 1})
     box.ctl.promote()
     local sync, async = box.schema.space.create('sync', {is_sync = true}), box.schema.space.create('async')
@@ -29,9 +42,7 @@ function findCommittedKeys(writes: string): unknown {
       table.insert(keys, transaction.rows[1].BODY.tuple[1])
     end
     io.write(require('json').encode(keys))
-    os.exit(0)`;
-  const env = { ...process.env, LUA_PATH: `${bundledApplicationDir}/?.lua` };
-  return JSON.parse(execFileSync(tarantool.path, ['-e', script], { cwd, env, encoding: 'utf8' }));
+    os.exit(0)`);
 }
 
 const writeWithoutQuorum = `
@@ -90,3 +101,71 @@ test('a transaction over memtx and vinyl is replayed', needs('Tarantool 3'), () 
     require('archive.statements').run({rows = {insert(async, 1), insert(vinyl, 2), insert(sync, 3)}})`;
   expect(findCommittedKeys(writes)).toEqual([1, 2, 3]);
 });
+
+const replay = (engine: string, statement: string) =>
+  runScript(`
+    box.cfg({log_level = 'fatal', replication_synchro_quorum = 1, listen = 'unix/:./socket'})
+    box.ctl.promote()
+    box.schema.user.grant('guest', 'super')
+    box.schema.space.create('mark', {is_sync = true}):create_index('id')
+    local format = {{'id', 'unsigned'}, {'code', 'unsigned'}, {'text', 'string'}}
+    box.schema.space.create('notes', {engine = '${engine}', format = format}):create_index('id')
+    box.space.notes:create_index('code', {parts = {'code'}})
+    ${declareNotes}
+    ${fillNotes}
+    box.snapshot()
+    local log = ('%020d.xlog'):format(box.info.signature)
+    ${statement}
+    box.space.mark:replace({1})
+    local written = notes:select()
+    box.snapshot()
+
+    ${fillNotes}
+    local damage = box.NULL
+    for transaction in require('archive.confirmed').transactions({log}, function(found) damage = found or damage end) do
+      require('archive.statements').run(transaction)
+    end
+    require('archive.statements').commit()
+    local json = require('json')
+    io.write(json.encode({damage = damage, isEqual = json.encode(notes:select()) == json.encode(written)}))
+    os.exit(0)`);
+
+const overIproto = `
+  local remote = require('net.box').connect('unix/:./socket').space.notes
+  remote:insert({6, 60, 'new'})
+  remote:update(1, {{'=', 3, 'new'}})
+  remote:upsert({2, 3, 'other'}, {{'=', 3, 'new'}})
+  remote.index.code:delete(4)
+  remote.index.code:delete(1)`;
+const ofBothEngines = { ...statementKinds, ...bulkRemovals, 'requests of iproto': overIproto };
+
+describe.each([
+  ['memtx', { ...ofBothEngines, ...(isTarantoolAtLeast('3.9') ? rangeDeletions : {}) }],
+  ['vinyl', ofBothEngines],
+])('in %s', (engine, kinds) => {
+  test.for(Object.entries(kinds))('%s is replayed', needs('Tarantool 3'), ([, statement]) => {
+    expect(replay(engine, statement)).toEqual({ damage: null, isEqual: true });
+  });
+});
+
+test.for(["'INSERT_ARROW'", '99'])(
+  'an entry of the type %s ends the replay',
+  needs('Tarantool 3'),
+  (type) => {
+    const statement = `
+    notes:delete(1)
+    local xlog = require('xlog')
+    local read = xlog.pairs
+    xlog.pairs = function(path)
+      local rows = read(path):totable()
+      rows[1].HEADER.type = ${type}
+      return ipairs(rows)
+    end`;
+    expect(replay('memtx', statement)).toEqual({
+      damage: expect.stringContaining(
+        `has an entry of the type ${type.replaceAll("'", '')}, which this version`,
+      ),
+      isEqual: false,
+    });
+  },
+);

@@ -5,17 +5,18 @@
 -- triggers.set_indexer() sets a second function, which also sees the transactions that are hidden from the first. So does the
 -- function of triggers.set_mirror().
 --
+-- A statement that does not tell its rows, such as delete_range(), is refused on a space that has one of these functions. Only a program
+-- that has turned off the triggers of the space by run_triggers(false) can run one, and it is then not observed.
+--
 -- On Tarantool 3, if two open transactions `replace` the same observed row, the later commit fails with a conflict.
 -- On Tarantool 2.6, writes after run_triggers(false) are not observed. If another program's on_replace trigger writes its row again,
 -- the two changes can be observed in the opposite order. Such a program must use before_replace.
-local ffi = require('ffi')
-local fiber = require('fiber')
 local foreign_triggers = require('records.catalog.foreign_triggers')
-local log_order = require('replicaset.log_order')
 local has_events, trigger = pcall(require, 'trigger')
 
 local TRIGGER_NAME = 'records.changes'
 local ADMIN = 1
+local REFUSAL = '%s() is refused on %s, because its changes are recorded or indexed row by row: use delete() for each row'
 
 -- A client that may write a space needs no privilege for what the trigger writes.
 local function notify(on_change, previous, row)
@@ -28,11 +29,15 @@ local function notify(on_change, previous, row)
     end
 end
 
--- Tarantool 2.6 has it only in its C API.
-ffi.cdef('int64_t box_txn_id(void);')
-
-local function transaction_id()
-    return tonumber(ffi.C.box_txn_id())
+-- Returns the id of the open transaction, or nil.
+local transaction_id
+if has_events then
+    transaction_id = function() return box.txn_id() end
+else
+    -- Tarantool 2.6 has that function only in its C API.
+    local ffi = require('ffi')
+    ffi.cdef('int64_t box_txn_id(void);')
+    transaction_id = function() return box.is_in_txn() and tonumber(ffi.C.box_txn_id()) or nil end
 end
 
 local function is_replicated()
@@ -59,14 +64,11 @@ end
 -- {event -> trigger}, on Tarantool 3.
 local events = {}
 local is_suspended = false
--- No replicated transaction has a higher id. Infinite while the triggers are not set.
-local last_replicated = math.huge
 
 -- A follower cannot write before an election, and calling the triggers would slow down its replication.
 local function suspend_on_follower()
     if box.cfg.election_mode ~= 'off' and box.info.election.state == 'follower' then
         is_suspended = true
-        last_replicated = math.huge
         for event in pairs(events) do
             trigger.del(event, TRIGGER_NAME)
         end
@@ -95,51 +97,16 @@ local function set_event(event, handler)
     end
 end
 
--- The id of the last transaction that has asked for observe_at_once().
-local own
 -- The id of the transaction whose statements are observed as they run, and not at the commit.
 local observed_at_once
 -- The number of statements on observed spaces so far.
 local statement_count = 0
 
--- True if a transaction will wait for the log anyway, and survives a yield: that needs MVCC, and no statement on a system space.
-local function can_wait(statements)
-    local is_logged = false
-    for _, _, _, space_id in statements() do
-        if space_id <= box.schema.SYSTEM_ID_MAX then
-            return false
-        end
-        is_logged = is_logged or not box.space[space_id].temporary
-    end
-    return is_logged and box.cfg.memtx_use_mvcc_engine
-end
-
--- Keeps a transaction from committing while a join begins, which could lose its rows: replicaset/log_order.lua.
-local function keep_behind_read_view(id, statements)
-    if id == own or id == skipped then
-        -- This transaction must commit before any other. It is repeated after a conflict.
-        box.error(box.error.TRANSACTION_CONFLICT)
-    elseif can_wait(statements) then
-        fiber.sleep(0)
-        -- A long write that has begun meanwhile must notice this transaction.
-        statement_count = statement_count + 1
-    end
-end
-
 local function before_commit(statements)
     local id = transaction_id()
-    local is_from_peer = is_replicated()
-    if is_from_peer then
-        last_replicated = id
-    elseif last_replicated == math.huge then
-        last_replicated = id - 1
-    end
-    if log_order.is_read_view_opening() and not is_from_peer then
-        keep_behind_read_view(id, statements)
-    end
     if id == skipped or id == observed_at_once or (id == hidden and next(indexers) == nil and next(mirrors) == nil) then
         return
-    elseif is_from_peer then
+    elseif is_replicated() then
         return suspend_on_follower()
     end
     for _, previous, row, space_id in statements() do
@@ -150,7 +117,11 @@ local function before_commit(statements)
     end
 end
 
-local function after_statement(previous, row, name)
+local function after_statement(previous, row, name, request_type)
+    -- Tarantool calls no trigger for a statement that has found no row. A follower must apply whatever its leader has allowed.
+    if not previous and not row and not is_replicated() then
+        error(REFUSAL:format(tostring(request_type):lower(), name), 0)
+    end
     statement_count = statement_count + 1
     if transaction_id() == observed_at_once then
         notify_all(name, previous, row)
@@ -161,17 +132,13 @@ end
 -- back if another transaction commits first. Does nothing while the owner of a space has a trigger, which could yield, or change
 -- a row again before the first change is observed.
 local function observe_at_once()
-    own = transaction_id()
-    log_order.forbid_wait(own)
     if has_events and not foreign_triggers.exist() then
-        observed_at_once = own
+        observed_at_once = transaction_id()
     end
 end
 
 -- Tarantool 3: transactions can overlap, so their order is known only at the commit.
 local function set_before_commit(name, is_observed)
-    -- Not the events of single spaces: with those, every follower of 3.3.5 crashes on a transaction over two such spaces
-    -- that has a statement which a before_replace trigger has skipped.
     set_event('box.before_commit', before_commit)
     -- With such a trigger, `replace` counts as a read. Without, two overlapping ones would both commit with the same `previous`.
     set_event(('box.space.%s.on_replace'):format(name), is_observed and after_statement or nil)
@@ -216,19 +183,14 @@ return {
     set_mirror = setter_of(mirrors),
     transaction_id = transaction_id,
     is_replicated = is_replicated,
-    -- True if a transaction that waits for its commit is certain to come from this node.
-    is_known_as_own = function(id) return id > last_replicated end,
     -- For a new leader, in case an on_election trigger of the application has failed before ours.
     resume = resume,
     count = function() return statement_count end,
     observe_at_once = observe_at_once,
     has_foreign = function() return has_events and foreign_triggers.exist() end,
-    is_observed_at_once = function() return not has_events or observed_at_once == transaction_id() end,
+    is_observed_at_once = function() return not has_events or (box.is_in_txn() and observed_at_once == transaction_id()) end,
     -- Hides the open transaction from the observers. Must precede its statements.
     skip_transaction = function() hidden = transaction_id() end,
     -- From the indexers and mirrors, too.
-    skip_all = function()
-        skipped = transaction_id()
-        log_order.forbid_wait(skipped)
-    end,
+    skip_all = function() skipped = transaction_id() end,
 }

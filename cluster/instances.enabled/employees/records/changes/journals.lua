@@ -47,8 +47,10 @@ end
 
 local function append(space_id, previous, row)
     local journal = open_journals[space_id]
-    if journal == nil or not (previous or row) then
+    if journal == nil then
         return
+    elseif not previous and not row then
+        return listener.on_gap(journal)
     end
     local change = journal.last
     change.previous = previous

@@ -198,7 +198,7 @@ function recorder.mark_spaces()
     if next(outdated_names()) == nil then
         return
     end
-    -- Tarantool 3.3.5 crashes at its next promotion if its log ends in an asynchronous transaction that has waited for another.
+    -- Synchronous also if it writes no entry: an asynchronous transaction that the next leader lacks would stop replication.
     box.begin({is_sync = leadership.has_synchronous_spaces() or nil, txn_isolation = 'read-committed'})
     -- Now with the marks of another fiber that wait for their quorum: a second reset would be a gap.
     local names = outdated_names()

@@ -8,6 +8,7 @@ local statement_triggers = {
 }
 
 ---@alias Tuple any A row of Tarantool.
+-- A statement without either row has changed rows that it does not tell, as delete_range() does.
 ---@alias StatementObserver fun(space_id: integer, previous: Tuple?, row: Tuple?)
 
 ---@type table<integer, {space: table, handler: function}> By the id of the space, on Tarantool 2.6.

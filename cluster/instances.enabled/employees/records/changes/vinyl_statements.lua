@@ -6,6 +6,7 @@
 local indexes = require('records.catalog.indexes')
 local msgpack = require('msgpack')
 local statement_triggers = require('records.changes.statement_triggers')
+local transaction_end = require('replicaset.transaction_end')
 local triggers = require('records.catalog.triggers')
 
 local vinyl_statements = {}
@@ -62,26 +63,16 @@ local function note_committed(statements)
     end
 end
 
--- A replicated transaction has no savepoints, and the statements of its commit cannot be read: changes/commits.lua.
-local function note_replicated(id)
-    for _, statement in ipairs(statements_by_transaction[id]) do
-        statement.busy_rows[statement.key].committed = statement.row
-    end
-end
-
 local function begin_transaction(id)
     statements_by_transaction[id] = {}
-    local is_replicated = triggers.is_replicated()
-    box.on_commit(function(statements)
-        -- An error in this trigger would end the process.
-        if is_replicated then
-            pcall(note_replicated, id)
-        else
+    transaction_end.listen({
+        on_commit = function(statements)
+            -- An error in this trigger would end the process.
             pcall(note_committed, statements)
-        end
-        forget_transaction(id)
-    end)
-    box.on_rollback(function() forget_transaction(id) end)
+            forget_transaction(id)
+        end,
+        on_rollback = function() forget_transaction(id) end,
+    })
 end
 
 --- Keeps a statement on a tracked space until its transaction ends.

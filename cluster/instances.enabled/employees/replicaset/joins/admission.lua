@@ -6,8 +6,8 @@
 local clock = require('clock')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
-local log_order = require('replicaset.log_order')
 local members = require('replicaset.members')
+local transaction_end = require('replicaset.transaction_end')
 
 local admission = {}
 
@@ -48,17 +48,18 @@ local function on_registration(_, row)
     local name = row.name or row.uuid
     pending_registrations = pending_registrations + 1
     pause_deadline = clock.monotonic() + MAX_PAUSE_SECONDS
-    box.on_commit(function()
-        fibers.start('admission', function()
-            fibers.finally(end_registration, wait_for_end_of_copy, name)
-        end)
-    end)
-    box.on_rollback(end_registration)
+    transaction_end.listen({
+        on_commit = function()
+            fibers.start('admission', function()
+                fibers.finally(end_registration, wait_for_end_of_copy, name)
+            end)
+        end,
+        on_rollback = end_registration,
+    })
 end
 
 -- Returns when a write can begin without disturbing a join. Must not be called in a transaction.
 function admission.wait()
-    log_order.wait_on_tarantool_2()
     while pending_registrations > 0 and clock.monotonic() < pause_deadline do
         registration_ended:wait(pause_deadline - clock.monotonic())
     end
