@@ -9,9 +9,9 @@ local archive_mark = require('records.storage.archive_mark')
 local ffi = require('ffi')
 local fibers = require('replicaset.fibers')
 local json = require('json')
-local safe_snapshots = require('replicaset.safe_snapshots')
 local scratch = require('backup.scratch')
 local socket = require('socket')
+local tarantool_versions = require('replicaset.tarantool_versions')
 local unanswered_copy = require('replicaset.joins.unanswered_copy')
 
 -- The command reads a whole log file into its memory.
@@ -36,6 +36,7 @@ end
 -- Loads the files of the working directory, or copies the data from the nodes. Then follows the nodes.
 ---@param settings {nodes: table[], hasData: boolean, memory: integer, replicationTimeout: number}
 function requests.start(settings)
+    tarantool_versions.assert_supported()
     local options = {
         replication_anon = true,
         read_only = true,
@@ -62,7 +63,6 @@ function requests.start(settings)
         unanswered_copy.watch(COPY_TIMEOUT_SECONDS, exit_without_copy)
     end
     box.cfg(options)
-    safe_snapshots.guard_calls()
     box.cfg({replication = settings.nodes})
     return box.info.replicaset.uuid
 end

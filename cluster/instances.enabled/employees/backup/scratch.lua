@@ -1,5 +1,6 @@
 -- Loads the data files in the working directory, for a script that works on a scratch copy of a backup or an archive.
 local json = require('json')
+local tarantool_versions = require('replicaset.tarantool_versions')
 
 local scratch = {}
 
@@ -9,6 +10,7 @@ local LOG_LEVEL_ERROR = 2
 
 ---@param memory integer The limit for the rows of memtx, in bytes.
 function scratch.load(memory)
+    tarantool_versions.assert_supported()
     box.cfg({
         memtx_memory = memory,
         memtx_max_tuple_size = scratch.MAX_TUPLE_BYTES,
