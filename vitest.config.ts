@@ -2,9 +2,6 @@ import { defineConfig } from 'vitest/config';
 import { FailureReporter } from './test/support/setup/failure-reporter.js';
 import { SkipReporter } from './test/support/setup/skip-reporter.js';
 
-// type-graphql is CommonJS and would load a second copy of graphql: one name, one file.
-const alias = [{ find: /^graphql$/, replacement: 'graphql/index.js' }];
-
 // Once per run. They install a missing program as `npm start` does.
 const tarantool = 'test/support/setup/tarantool-setup.ts';
 const haproxy = 'test/support/setup/haproxy-setup.ts';
@@ -38,7 +35,6 @@ const project = (
   name: string,
   { stage, timeoutMs, globalSetup = [], folder = name, exclude = [] }: Project,
 ) => ({
-  resolve: { alias },
   test: {
     name,
     globalSetup,

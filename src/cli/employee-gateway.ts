@@ -1,14 +1,13 @@
 #!/usr/bin/env node
-import { repairJsonParse } from '../base/json-parse-repair.js';
+import { setSourceMapsSupport } from 'node:module';
 import { assertSupportedNode } from '../base/node-version.js';
 import { type CommandInvocation, parseCommandLine } from './command-line.js';
 import { exitCodes } from './exit-codes.js';
 import { runCommand } from './run-command.js';
 import { commandsByName } from './commands.js';
 
-// Stack traces have the lines of the TypeScript sources.
-process.setSourceMapsEnabled(true);
-repairJsonParse();
+// Stack traces have the lines of the TypeScript sources. The package itself is in node_modules.
+setSourceMapsSupport(true, { nodeModules: true, generatedCode: true });
 
 const commandLine = parseCommandLine(process.argv.slice(2));
 switch (commandLine.kind) {

@@ -78,7 +78,7 @@ function listFilters(shape: TypeShape, place: Omit<FilterArgument, 'shape'>): re
 
 /** GraphQL drops a key whose variable is omitted, which would turn `{ owner: $owner }` into the filter of all rows. */
 function assertNoOmittedVariable(node: ValueNode, path: string, request: Request): void {
-  if (node.kind === Kind.VARIABLE && request.variableValues[node.name.value] === undefined)
+  if (node.kind === Kind.VARIABLE && request.variableValues.coerced[node.name.value] === undefined)
     throw createMissingConditionError(path);
   if (node.kind === Kind.LIST) {
     for (const [index, item] of node.values.entries())

@@ -14,6 +14,7 @@ import {
 import { findExportedOperations } from './exported-operations.js';
 import type { ImportedFiles } from './imported-files.js';
 import { ProjectImporter } from './importer.js';
+import { assertOwnApolloVersion, watchApolloImports } from './apollo-version.js';
 import { findPluginFiles, findPluginProblem, parsePlugins } from './plugins.js';
 import { findRouteConflicts, parseRoute, type Route } from './routes/route.js';
 import { shareGraphQL } from './shared-graphql.js';
@@ -100,8 +101,11 @@ export async function loadProject(
     return { operations: [], tasks: [], routes: [], plugins: [], codeDigest: noCodeDigest };
   }
 
-  // Plugins can import their own copy of the package graphql. `shareGraphQL` makes that copy accept the gateway's schema.
-  if (hasPlugins) shareGraphQL();
+  // Plugins import their own copies of graphql and Apollo Server.
+  if (hasPlugins) {
+    shareGraphQL();
+    watchApolloImports();
+  }
   const context = { importer: new ProjectImporter(folder, sources, imported), warn, reportUnsafeTask };
   const { operations, tasks, routes } = await loadOperations([...sources.keys()], project, context);
   checkCustomPermissions([...operations, ...routes], project);
@@ -111,6 +115,8 @@ export async function loadProject(
 
 async function loadPlugins(file: string, { importer, warn }: LoadContext): Promise<readonly object[]> {
   const result = await loadFile(file, importer, parsePlugins);
+  // Comes first, because another version can be the cause of the problem.
+  assertOwnApolloVersion();
   if ('problem' in result) throw new OperatorError('Invalid plugins', [result.problem]);
 
   const plugins = result.parsed;

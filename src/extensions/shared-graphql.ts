@@ -1,47 +1,50 @@
-import { createRequire } from 'node:module';
+import { readFileSync } from 'node:fs';
+import { registerHooks, type LoadHookSync } from 'node:module';
 import * as graphql from 'graphql';
+import { readInstalledPackage } from './installed-package.js';
 
-/**
- * Matches the files of the graphql package that define the classes of schemas and errors, and captures the folder of the
- * package. The rest of the package imports only public names from these files. Each of these files can therefore be
- * replaced by the main module of the gateway's copy, which exports all public names.
- */
+/** Matches the URLs of the files of the package graphql that define the classes of schemas and errors, in either module format. */
 const classFilePattern =
-  /^(.*\/node_modules\/graphql)\/(?:type\/(?:definition|directives|introspection|scalars|schema)|error\/GraphQLError)\.js$/;
+  /\/node_modules\/graphql\/(?:type\/(?:definition|directives|introspection|scalars|schema)|error\/GraphQLError)\.m?js$/;
 
-let isShared = false;
+/** The major versions whose functions work with the gateway's classes. Many libraries for plugins still need 16. */
+const sharingVersions: ReadonlySet<number> = new Set([16, graphql.versionInfo.major]);
+
+/** The changed files find the gateway's copy under this global symbol, because the bundle has no module that they could import. */
+const symbolKey = 'employee-gateway.graphql';
+const sharedCopy = `globalThis[Symbol.for('${symbolKey}')]`;
 
 /**
- * Patches Node's module loader, so that each copy of graphql that is loaded later uses the classes of the gateway's copy,
- * if both have the same major version. graphql recognizes types and errors by `instanceof`, so the copy that a project
- * installs for its plugins would otherwise refuse the gateway's schema. The errors of another major version are accepted
- * too. Idempotent.
+ * Hooks into Node's module loader, so that each copy of graphql that is loaded later uses the classes of the gateway's copy. A copy
+ * recognizes only its own types and errors, so the copy that a project installs for its plugins would otherwise refuse the gateway's
+ * schema. Idempotent.
  */
 export function shareGraphQL(): void {
-  if (isShared) return;
-  isShared = true;
+  if (Symbol.for(symbolKey) in globalThis) return;
+  Object.defineProperty(globalThis, Symbol.for(symbolKey), { value: graphql });
   acceptErrorsOfOtherCopies();
-
-  const require = createRequire(import.meta.url);
-  const isReplaceable = (file: string): boolean => {
-    const packageFolder = classFilePattern.exec(file)?.[1];
-    if (packageFolder === undefined) return false;
-    const { versionInfo }: Partial<typeof graphql> = require(`${packageFolder}/version.js`);
-    return versionInfo?.major === graphql.versionInfo.major;
-  };
-
-  // oxlint-disable-next-line typescript/no-deprecated -- `require` and `import` both pass this hook, and it can replace the exports
-  const { extensions } = require;
-  const loadOriginal = extensions['.js'];
-  extensions['.js'] = (module, file) => {
-    if (isReplaceable(file)) module.exports = graphql;
-    else loadOriginal(module, file);
-  };
+  registerHooks({ load: loadWithSharedClasses });
 }
+
+/** Replaces the public exports of a class file, and keeps its private exports. */
+const loadWithSharedClasses: LoadHookSync = (url, context, loadNext) => {
+  const isReplaced = classFilePattern.test(url) && sharingVersions.has(readInstalledPackage(url)?.major ?? 0);
+  if (!isReplaced) return loadNext(url, context);
+
+  if (url.endsWith('.mjs')) {
+    // With a query, the URL no longer matches the pattern.
+    const source = `export * from ${JSON.stringify(`${url}?original`)};
+      export const { ${Object.keys(graphql).join()} } = ${sharedCopy};`;
+    return { format: 'module', source, shortCircuit: true };
+  }
+  const source = `${readFileSync(new URL(url), 'utf8')}
+    for (const name in exports) exports[name] = ${sharedCopy}[name] ?? exports[name];`;
+  return { format: 'commonjs', source, shortCircuit: true };
+};
 
 /**
  * Makes `instanceof GraphQLError` true for the errors of any copy of graphql 16 or later, which have the same fields. Apollo Server
- * tests errors that way too. The loader cannot replace the class in graphql 17, which Node loads as an ES module.
+ * tests errors that way too. The loader does not see a copy that a plugin has bundled.
  */
 function acceptErrorsOfOtherCopies(): void {
   const { GraphQLError } = graphql;

@@ -11,6 +11,7 @@ import { GraphQLError } from 'graphql';
 import type { Logger } from 'pino';
 import { runWithTimeout } from '../base/clock.js';
 import { asError, getErrorMessage, OperatorError } from '../base/errors.js';
+import { assertOwnApolloVersion } from '../extensions/apollo-version.js';
 import {
   createPipelinePlugin,
   CheckedApolloRequest,
@@ -22,7 +23,7 @@ import { buildValidationOptions } from './documents.js';
 import { describeDeadline } from './errors/deadline.js';
 import { appliedKey, formatError } from './errors/format-error.js';
 import type { HttpResult, Pipeline } from './pipeline.js';
-import { disablesSuggestions, createPluginContext, readPluginId, type Plugin } from './plugins.js';
+import { createPluginContext, readPluginId, type Plugin } from './plugins.js';
 import type { OperationRequest } from './prepare-operation.js';
 
 export interface ApolloOptions {
@@ -66,10 +67,7 @@ export class Apollo {
       logger,
       formatError,
       introspection,
-      validationOptions: buildValidationOptions({
-        introspection,
-        disablesSuggestions: disablesSuggestions(plugins),
-      }),
+      validationOptions: buildValidationOptions({ introspection }),
       persistedQueries: false,
       documentStore: null,
       includeStacktraceInErrorResponses: false,
@@ -83,12 +81,14 @@ export class Apollo {
   }
 
   /** Starts the server and its plugins. Rejects with OperatorError. */
-  start(): Promise<void> {
-    return runWithTimeout(() => this.#server.start(), hookTimeoutMs, createHookTimeoutError).catch(
+  async start(): Promise<void> {
+    await runWithTimeout(() => this.#server.start(), hookTimeoutMs, createHookTimeoutError).catch(
       (cause: unknown) => {
         throw new OperatorError('Cannot start the plugins', [getErrorMessage(cause)], { cause });
       },
     );
+    // A plugin can import modules in its start hook.
+    assertOwnApolloVersion();
   }
 
   /** Stops the server and its plugins. Logs a failure, and never rejects. */

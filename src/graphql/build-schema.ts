@@ -1,5 +1,5 @@
 import type { GraphQLSchema } from 'graphql';
-import { buildSchemaSync, getMetadataStorage, type BuildSchemaOptions, type PubSub } from 'type-graphql';
+import { getMetadataStorage, type BuildSchemaOptions, type PubSub } from 'type-graphql';
 import { subgraphPermission } from '../auth/field-permissions.js';
 import { runAtOnce, runInSlices, type SlicedWork } from '../base/slices.js';
 import { printArchiveTypes } from '../leadership/archive.type.js';
@@ -19,6 +19,7 @@ import { avoidTakenNames, getTopologiesQueryName, NameRegistry } from '../record
 import type { Space } from '../records/model/space.js';
 import { firstFeatures, laterFeatures, rowTypesOf } from '../records/schema.js';
 import { addTrackedTasks } from '../tasks/tracked/schema.js';
+import { buildClassSchema } from './class-schema.js';
 import { printSdl } from './sdl.js';
 
 // type-graphql requires a PubSub as soon as there is a subscription, even if each subscription has its own source of events.
@@ -51,6 +52,8 @@ export interface SchemaSource extends SchemaOptions {
   readonly spaces: readonly Space[];
   /** The custom operations of the project. */
   readonly operations?: readonly CustomOperation[] | undefined;
+  /** True if graphql-js must not validate the schema before its first use, which would build every type. */
+  readonly assumeValid?: boolean;
 }
 
 /**
@@ -73,7 +76,7 @@ export function* assembleGatewaySchema(source: SchemaSource): SlicedWork<GraphQL
   renameConflictingTypes(listProjectTypeNames(spaces, operations));
   renameTopologiesQuery(getTopologiesQueryName(spaces));
 
-  const classSchema = buildSchemaSync({
+  const classSchema = buildClassSchema({
     ...typeGraphqlOptions,
     resolvers: [LeadershipResolver],
     orphanedTypes: rowTypesOf(spaces),
@@ -97,7 +100,7 @@ export function* assembleGatewaySchema(source: SchemaSource): SlicedWork<GraphQL
     draft.add([defineSubgraphQueries(spaces, { requires, printSdl: printText })]);
   }
 
-  const schema = yield* draft.build();
+  const schema = yield* draft.build({ assumeValid: source.assumeValid ?? false });
   yield* addFormerNames(schema, spaces);
   return schema;
 }

@@ -49,13 +49,10 @@ export interface ValidOperation {
 
 export interface SchemaVisibility {
   readonly introspection: boolean;
-  /** True if a plugin turns suggestions off, although introspection is on. */
-  readonly disablesSuggestions?: boolean;
 }
 
 /** True if errors must not reveal names from the schema, as "Did you mean …?" does. */
-export const hidesSuggestions = ({ introspection, disablesSuggestions = false }: SchemaVisibility): boolean =>
-  !introspection || disablesSuggestions;
+export const hidesSuggestions = ({ introspection }: SchemaVisibility): boolean => !introspection;
 
 export interface DocumentOptions extends SchemaVisibility {
   readonly limits: OperationLimits;

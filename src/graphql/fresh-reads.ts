@@ -33,6 +33,6 @@ function evaluateArgument(
 
   const definitions = contextValue.tracker.definition?.variableDefinitions ?? [];
   const usedDefinitions = definitions.filter(({ variable }) => usedNames.has(variable.name.value));
-  const { coerced } = getVariableValues(schema, usedDefinitions, variableValues ?? {}, { maxErrors: 1 });
-  return valueFromASTUntyped(value, coerced);
+  const used = getVariableValues(schema, usedDefinitions, variableValues ?? {}, { maxErrors: 1 });
+  return valueFromASTUntyped(value, used.variableValues?.coerced);
 }

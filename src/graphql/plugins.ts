@@ -33,10 +33,3 @@ export function checkPlugins(
 
 /** Returns the id of one of Apollo Server's built-in plugins, or undefined for any other plugin. */
 export const readPluginId = (plugin: object): unknown => Reflect.get(plugin, '__internal_plugin_id__');
-
-/**
- * True if the list has `ApolloServerPluginDisableSuggestions`. That plugin only edits the errors of Apollo Server's
- * validation. Clients get the errors of the gateway's own validation, which must therefore hide suggestions itself.
- */
-export const disablesSuggestions = (pluginList: readonly object[]): boolean =>
-  pluginList.some((plugin) => readPluginId(plugin) === 'DisableSuggestions');

@@ -10,9 +10,10 @@ import {
   isInterfaceType,
   isIntrospectionType,
   isObjectType,
+  isSpecifiedDirective,
   isSpecifiedScalarType,
   isUnionType,
-  printSchema,
+  printDirective,
   printType,
   type GraphQLFieldConfig,
   type GraphQLNamedType,
@@ -20,7 +21,7 @@ import {
 } from 'graphql';
 import { naturalCompare } from 'graphql/jsutils/naturalCompare.js';
 import { mapInSlices, type SlicedWork } from '../base/slices.js';
-import { buildRootFields, selectTypes } from '../records/api/deferred-types.js';
+import { buildRootFields } from '../records/api/deferred-types.js';
 
 /*
  * Prints a schema as `printSchema(lexicographicSortSchema(schema))` does, but type by type, so that the work can be interrupted.
@@ -62,15 +63,14 @@ export function* printSdlParts(schema: GraphQLSchema): SlicedWork<string[]> {
 const isPrinted = (type: GraphQLNamedType): boolean =>
   !isSpecifiedScalarType(type) && !isIntrospectionType(type);
 
-/** Prints the directives, and the definition of the schema if it needs one. */
 function printDirectives(schema: GraphQLSchema): string {
-  const directives = sortByName(schema.getDirectives()).map((directive) => {
+  const directives = sortByName(schema.getDirectives()).filter((each) => !isSpecifiedDirective(each));
+  const texts = directives.map((directive) => {
     const config = directive.toConfig();
     const locations = config.locations.toSorted(naturalCompare);
-    return new GraphQLDirective({ ...config, locations, args: sortKeys(config.args) });
+    return printDirective(new GraphQLDirective({ ...config, locations, args: sortKeys(config.args) }));
   });
-  const withoutTypes = selectTypes(schema, []);
-  return printSchema(Object.assign(withoutTypes, { getDirectives: () => directives }));
+  return texts.join('\n\n');
 }
 
 /** Prints field by field: `Query` alone can have thousands of fields. */

@@ -5,12 +5,12 @@ import { RouteTable } from '../extensions/routes/route-table.js';
 import type { Route } from '../extensions/routes/route.js';
 import { Apollo, type ApolloOptions } from './apollo.js';
 import { Pipeline, type PipelineOptions } from './pipeline.js';
-import { checkPlugins, disablesSuggestions, type Plugin } from './plugins.js';
+import { checkPlugins, type Plugin } from './plugins.js';
 import { printSdlParts } from './sdl.js';
 import { buildServedSchema } from './served-schema.js';
 
 interface ApiOptions
-  extends Omit<PipelineOptions, 'hasPlugins' | 'disablesSuggestions'>, Omit<ApolloOptions, 'plugins'> {
+  extends Omit<PipelineOptions, 'hasPlugins'>, Omit<ApolloOptions, 'plugins'> {
   /** True to execute without Apollo Server. */
   readonly directExecution: boolean;
   /** The Apollo Server plugins of the project. */
@@ -97,8 +97,7 @@ function* createApi(options: ApiOptions): SlicedWork<Api> {
   checkPlugins(plugins, options);
   const servedSchema = yield* buildServedSchema(options);
   yield;
-  const pluginOptions = { hasPlugins: plugins.length > 0, disablesSuggestions: disablesSuggestions(plugins) };
-  const pipeline = new Pipeline({ ...options, ...pluginOptions }, servedSchema);
+  const pipeline = new Pipeline({ ...options, hasPlugins: plugins.length > 0 }, servedSchema);
 
   let schemaText: Promise<Buffer> | undefined;
   const printSchema = (): Promise<Buffer> => {

@@ -1,4 +1,4 @@
-import { validateSchema, type GraphQLSchema } from 'graphql';
+import { assertValidSchema, type GraphQLSchema } from 'graphql';
 import { buildClusterFieldPermissions } from '../auth/field-permissions.js';
 import type { SlicedWork } from '../base/slices.js';
 import { listBuiltTypes, selectTypes } from '../records/api/deferred-types.js';
@@ -16,7 +16,7 @@ export interface ServedSchema {
 
 /** Builds the schema for a pipeline, in slices, because the former schema serves requests meanwhile. */
 export function* buildServedSchema(options: SchemaSource): SlicedWork<ServedSchema> {
-  const schema = yield* assembleGatewaySchema(options);
+  const schema = yield* assembleGatewaySchema({ ...options, assumeValid: true });
   yield;
   const permissions = buildPermissionTable(schema, buildClusterFieldPermissions(options.spaces));
   yield* addCostMeter(schema);
@@ -24,15 +24,7 @@ export function* buildServedSchema(options: SchemaSource): SlicedWork<ServedSche
   // Must come last: it records the final resolvers, so that the gateway can tell later if a plugin has wrapped them.
   yield* recordOwnResolvers(schema);
   yield;
-  validateBuiltTypes(schema);
+  // The deferred types are left out: the features generate them valid.
+  assertValidSchema(selectTypes(schema, listBuiltTypes(schema)));
   return { schema, permissions };
-}
-
-/**
- * Validates all types but the deferred ones, which the features generate valid. graphql-js validates a schema before its first use, which
- * would build every type, unless the schema has a result already. It reports the errors of that result as usual.
- */
-function validateBuiltTypes(schema: GraphQLSchema): void {
-  const builtPart = selectTypes(schema, listBuiltTypes(schema));
-  Object.assign(schema, { __validationErrors: validateSchema(builtPart) });
 }

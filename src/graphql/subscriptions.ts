@@ -1,6 +1,7 @@
 import {
   createSourceEventStream,
   getVariableValues,
+  validateSubscriptionArgs,
   type DocumentNode,
   type ExecutionResult,
   type GraphQLFormattedError,
@@ -104,13 +105,16 @@ export function createSubscriptionOpener(
 
   return async (prepared, openEvents) => {
     if (prepared.live !== null) {
-      // `createSourceEventStream` validates the variables of a subscription. A live query bypasses it, so needs its own check.
+      // `validateSubscriptionArgs` checks the variables of a subscription. A live query bypasses it, so needs its own check.
       const errors = findVariableErrors(prepared);
       return errors === undefined ? openLiveQuery(prepared, prepared.live) : { errors };
     }
     if (openEvents !== undefined) return followEvents(openEvents, prepared);
 
-    const source = await createSourceEventStream(prepared);
+    const validated = validateSubscriptionArgs(prepared);
+    if (!('schema' in validated)) return { errors: validated };
+
+    const source = await createSourceEventStream(validated);
     const isStream = Symbol.asyncIterator in source;
     if (!isStream) return source;
     return followEvents(source[Symbol.asyncIterator](), prepared);

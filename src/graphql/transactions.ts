@@ -18,14 +18,14 @@ export function beginTransaction(
   const isTransaction = operation.directives?.some(({ name }) => name.value === transactionDirective);
   if (!isTransaction) return null;
 
-  const { coerced } = getVariableValues(schema, operation.variableDefinitions ?? [], variables ?? {});
+  const { variableValues } = getVariableValues(schema, operation.variableDefinitions ?? [], variables ?? {});
   // With invalid variables, no transaction is needed: execution reports them, and runs no mutation.
-  if (coerced === undefined) return null;
+  if (variableValues === undefined) return null;
 
   const rootFields = collectFields(
     [operation.selectionSet],
     indexFragments(document),
-    (selection) => !isSkipped(selection, coerced),
+    (selection) => !isSkipped(selection, variableValues),
   );
 
   const mutations = new Map<string, () => PlannedMutation>();
@@ -46,7 +46,7 @@ export function beginTransaction(
       const extensions = { code: 'GRAPHQL_VALIDATION_FAILED', http: { status: 400 } };
       return new GraphQLError(message, { nodes: node, extensions });
     }
-    mutations.set(responseKey, () => plan(getArgumentValues(field, node, coerced)));
+    mutations.set(responseKey, () => plan(getArgumentValues(field, node, variableValues)));
   }
 
   context.transaction = new Transaction(mutations);

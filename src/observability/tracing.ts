@@ -21,7 +21,7 @@ import {
   envDetector,
   resourceFromAttributes,
 } from '@opentelemetry/resources';
-import { BasicTracerProvider, BatchSpanProcessor } from '@opentelemetry/sdk-trace-base';
+import { BatchSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace';
 import type { Logger } from 'pino';
 import type {
   ClusterSource,
@@ -32,6 +32,7 @@ import type {
 } from './cluster-source.js';
 import type { ObservedOperation, OperationObserver } from './operation-observer.js';
 import type { AttemptObserver, BegunAttempt, EndedAttempt } from './task-source.js';
+import { readBatchOptions, readSampler, readSpanLimits } from './tracing-variables.js';
 
 export interface Tracing {
   /** The observer to which the gateway reports each GraphQL operation. */
@@ -56,17 +57,18 @@ const flushTimeoutMs = 2_000;
 const maxNameLength = 100;
 
 /**
- * Starts to send spans. The OpenTelemetry packages read the standard environment variables themselves (OTEL_SERVICE_NAME,
- * OTEL_TRACES_SAMPLER, OTEL_BSP_*, OTEL_EXPORTER_OTLP_*).
- * The packages are optional dependencies, so this module is loaded only if tracing is on.
+ * Starts to send spans. The OpenTelemetry packages read OTEL_SERVICE_NAME, OTEL_RESOURCE_ATTRIBUTES and OTEL_EXPORTER_OTLP_* themselves.
  */
 export function startTracing({ url, logger, source }: TracingOptions): Tracing {
   logExportProblems(logger);
-  const provider = new BasicTracerProvider({
+  const exporter = new OTLPTraceExporter({ url });
+  const provider = new TracerProvider({
+    sampler: readSampler(),
+    spanLimits: readSpanLimits(),
     resource: defaultResource()
       .merge(resourceFromAttributes({ 'service.name': 'employee-gateway' }))
       .merge(detectResources({ detectors: [envDetector] })),
-    spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter({ url }))],
+    spanProcessors: [new BatchSpanProcessor({ exporter, ...readBatchOptions() })],
   });
   const tracer = provider.getTracer('employee-gateway');
   const { observer, attempts, stop } = traceOperations({

@@ -4,6 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
+import { setSourceMapsSupport } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DevelopmentTokens } from '../auth/development-tokens.js';
@@ -213,6 +214,6 @@ async function serve(): Promise<void> {
   sendToParent({ url: `${url}/graphql`, requestTimeoutMs: configuration.settings.requestTimeoutMs });
 }
 
-process.setSourceMapsEnabled(true);
+setSourceMapsSupport(true, { nodeModules: true, generatedCode: true });
 for (const event of ['disconnect', 'SIGINT', 'SIGTERM', 'SIGHUP']) process.on(event, () => process.exit());
 await serve().catch(exitWithError);

@@ -23,10 +23,6 @@ const external = [
 ];
 
 const alias = {
-  // Each use of an export of its CommonJS build calls three getters.
-  graphql$: 'graphql/index.mjs',
-  // Outside of production, each failed test of a type also looks for a second copy of graphql. The bundle has one copy.
-  '../jsutils/instanceOf.mjs': join(dist, 'tools/build/instance-of.js'),
   // Their default builds contain minified copies of other libraries, of unknown versions.
   glob$: 'glob/raw',
   minimatch$: 'minimatch/raw',

@@ -6,7 +6,7 @@ import './page.css';
 import { StorageAPI, type Transport, type TransportRequest, type TransportResponse } from '@graphiql/toolkit';
 import { GraphiQL, HISTORY_PLUGIN, QUERY_BUILDER_PLUGIN } from 'graphiql';
 import { type ExecutionResult, getOperationAST } from 'graphql';
-import { createElement, useEffect, useState } from 'react';
+import { createElement, Fragment, useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
 import { asObject } from '../../src/base/json.js';
 import { repairKeys } from '../editor-keys.js';
@@ -23,11 +23,11 @@ import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
 import { shareViewer } from '../viewer-sharing.js';
-import { findFocusedEditor, hintSelector, repairKeyboardEntry } from './monaco.js';
+import { findFocusedEditor, hintSelector, MonacoWatcher, repairKeyboardEntry } from './monaco.js';
 import { openStorage } from './storage.js';
 import { noteTabs, runInSelectedTab, stopOutdatedRun, type Tabs } from './tab-runs.js';
 import { gatewayEndpoint, openTransport, post, type RunOperation } from './transport.js';
-import { parseIntrospection, repairWorkerSchema } from './worker-schema.js';
+import { parseIntrospection } from './worker-schema.js';
 
 /** Simulates GraphiQL's keyboard shortcut. Passing a new `transport` would close the open page of the documentation. */
 function reloadSchema(): void {
@@ -148,10 +148,8 @@ if (root !== null) {
 
   const defaultTabs = examples.map(({ query, variables = null }) => ({ query, variables }));
   const brand = createElement(PageLinks);
-  repairWorkerSchema();
-  createRoot(root).render(
-    createElement(GraphiQL, { transport, storage, plugins, brand, defaultTabs, onTabChange }),
-  );
+  const editor = createElement(GraphiQL, { transport, storage, plugins, brand, defaultTabs, onTabChange });
+  createRoot(root).render(createElement(Fragment, null, createElement(MonacoWatcher), editor));
   ignoreRepeatedPresses('.graphiql-execute-button-primary');
   repairKeys({ hintSelector, findFocusedEditor, stopOutdatedRun });
   repairKeyboardEntry();

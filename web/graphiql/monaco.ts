@@ -1,54 +1,30 @@
-/* The text editors of GraphiQL. It loads their library, Monaco, after its first render, and publishes it as a global. */
+/* The text editors of GraphiQL. It loads their library, Monaco, after its first render. */
 
+import { useMonaco } from '@graphiql/react';
+import { useLayoutEffect } from 'react';
 import type { FocusedEditor } from '../editor-keys.js';
-
-interface TextModel {
-  getOffsetAt(position: object): number;
-  getPositionAt(offset: number): object;
-}
-
-interface MonacoEditor {
-  getRawOptions(): { readonly readOnly?: boolean };
-  getContainerDomNode(): Element;
-  focus(): void;
-  hasTextFocus(): boolean;
-  getValue(): string;
-  getModel(): TextModel;
-  getPosition(): object;
-  setPosition(position: object): void;
-  getSelections(): readonly { isEmpty(): boolean }[];
-  executeEdits(source: string, edits: readonly { readonly range: object; readonly text: string }[]): void;
-  trigger(source: string, command: string): void;
-}
-
-interface Monaco {
-  readonly editor: { getEditors(): readonly MonacoEditor[] };
-  readonly languages: { readonly graphql: { readonly api: { setSchemaConfig(configs: object[]): void } } };
-  readonly Range: { fromPositions(start: object, end: object): object };
-}
-
-declare global {
-  interface Window {
-    __MONACO?: Monaco;
-  }
-}
+import { repairWorkerSchema } from './worker-schema.js';
 
 export const hintSelector = '.suggest-widget.visible .label-name';
 
-const getMonaco = (): Monaco | undefined => window['__MONACO'];
+/** The overloads of `useMonaco` hide the type of its result from `ReturnType`. */
+const useMonacoState = () => useMonaco();
 
-/** Calls `listener` as soon as GraphiQL has loaded Monaco and its GraphQL mode, and before it renders with them. */
-export function onMonacoLoad(listener: (monaco: Monaco) => void): void {
-  function publish(monaco: Monaco): void {
-    Object.defineProperty(window, '__MONACO', { value: monaco, writable: true });
-    // GraphiQL adds the GraphQL mode directly after this assignment.
-    queueMicrotask(() => listener(monaco));
-  }
-  Object.defineProperty(window, '__MONACO', { set: publish, configurable: true });
+let monaco: ReturnType<typeof useMonacoState>['monaco'];
+
+/** Notes when GraphiQL has loaded Monaco. */
+export function MonacoWatcher(): null {
+  const loaded = useMonacoState();
+  // A layout effect runs before the effect in which GraphiQL hands the schema to the GraphQL mode.
+  useLayoutEffect(() => {
+    monaco = loaded.monaco;
+    if (loaded.monacoGraphQL !== undefined) repairWorkerSchema(loaded.monacoGraphQL);
+  }, [loaded.monaco, loaded.monacoGraphQL]);
+  return null;
 }
 
-function listWritableEditors(): readonly MonacoEditor[] {
-  const editors = getMonaco()?.editor.getEditors() ?? [];
+function listWritableEditors() {
+  const editors = monaco?.editor.getEditors() ?? [];
   return editors.filter((editor) => editor.getRawOptions().readOnly !== true);
 }
 
@@ -66,7 +42,7 @@ export function repairKeyboardEntry(): void {
 
 function enterEditor(event: KeyboardEvent): void {
   if (event.key !== 'Enter') return;
-  const editors = getMonaco()?.editor.getEditors() ?? [];
+  const editors = monaco?.editor.getEditors() ?? [];
   const editor = editors.find((candidate) => candidate.getContainerDomNode() === event.target);
   if (editor === undefined) return;
 
@@ -75,21 +51,24 @@ function enterEditor(event: KeyboardEvent): void {
 }
 
 export function findFocusedEditor(): FocusedEditor | null {
-  const monaco = getMonaco();
   const editor = listWritableEditors().find((candidate) => candidate.hasTextFocus());
   if (monaco === undefined || editor === undefined) return null;
 
+  const { Range } = monaco;
   const model = editor.getModel();
-  const selections = editor.getSelections();
+  const position = editor.getPosition();
+  if (model === null || position === null) return null;
+
+  const selections = editor.getSelections() ?? [];
   return {
     text: editor.getValue(),
-    cursor: model.getOffsetAt(editor.getPosition()),
+    cursor: model.getOffsetAt(position),
     hasSelection: selections.length > 1 || selections.some((selection) => !selection.isEmpty()),
     remove({ start, end }) {
-      const range = monaco.Range.fromPositions(model.getPositionAt(start), model.getPositionAt(end));
+      const range = Range.fromPositions(model.getPositionAt(start), model.getPositionAt(end));
       editor.executeEdits('keyboard', [{ range, text: '' }]);
     },
     moveCursor: (offset) => editor.setPosition(model.getPositionAt(offset)),
-    closeHints: () => editor.trigger('keyboard', 'hideSuggestWidget'),
+    closeHints: () => editor.trigger('keyboard', 'hideSuggestWidget', null),
   };
 }

@@ -4,7 +4,6 @@
  */
 
 import type { ExecutionResult } from 'graphql';
-import { onMonacoLoad } from './monaco.js';
 
 let responseText: string | null = null;
 let requestCount = 0;
@@ -19,13 +18,10 @@ export async function parseIntrospection(loading: Promise<string>): Promise<Exec
   return result;
 }
 
-/** Must be called before GraphiQL is rendered. */
-export function repairWorkerSchema(): void {
-  onMonacoLoad(({ languages }) => {
-    const { api } = languages.graphql;
-    const setSchemaConfig = api.setSchemaConfig.bind(api);
-    api.setSchemaConfig = (configs) => setSchemaConfig(configs.map(replaceSchema));
-  });
+/** Must be called before GraphiQL gives a schema to `mode`, the GraphQL mode of Monaco. */
+export function repairWorkerSchema(mode: { setSchemaConfig(configs: object[]): void }): void {
+  const setSchemaConfig = mode.setSchemaConfig.bind(mode);
+  mode.setSchemaConfig = (configs) => setSchemaConfig(configs.map(replaceSchema));
 }
 
 function replaceSchema(config: object): object {

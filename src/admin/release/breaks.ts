@@ -11,11 +11,11 @@ import { isGeneratedAlike, selectTypes } from '../../records/api/deferred-types.
 import type { Space } from '../../records/model/space.js';
 
 /** The kinds of changes that are not reported. A type or directive disappears with the fields that used it, and those are reported. */
-const impliedKinds = new Set([BreakingChangeType.TYPE_REMOVED, BreakingChangeType.DIRECTIVE_REMOVED]);
+const impliedKinds = new Set<BreakingChangeType>([BreakingChangeType.TYPE_REMOVED, BreakingChangeType.DIRECTIVE_REMOVED]);
 
-/** Reads `Type.field` from the start of the description. Both names are empty if the change is not about a field. */
+/** Reads `Type.field` from the description. Both names are empty if the change is not about a field. */
 function parseChangedField({ description }: BreakingChange): { typeName: string; fieldName: string } {
-  const [, typeName = '', fieldName = ''] = /^(\w+)\.(\w+)/.exec(description) ?? [];
+  const [, typeName = '', fieldName = ''] = /^(?:Field |Argument )?(\w+)\.(\w+)/.exec(description) ?? [];
   return { typeName, fieldName };
 }
 

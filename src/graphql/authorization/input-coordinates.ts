@@ -3,10 +3,10 @@ import {
   isEnumType,
   isInputObjectType,
   Kind,
-  type GraphQLInputField,
   type GraphQLInputType,
   type ValueNode,
 } from 'graphql';
+import { hasDefault, type InputWithDefault } from '../execution/default-values.js';
 
 /** Relations can link the inputs of hundreds of spaces. Building them all would cost more than checking each request. */
 const maxReachedTypes = 100;
@@ -40,7 +40,7 @@ export class InputCoordinates {
     if (Array.isArray(value)) {
       for (const item of value) yield* this.listUsed(item, type);
     } else if (isEnumType(type)) {
-      yield `${type.name}.${String(type.serialize(value))}`;
+      yield `${type.name}.${String(type.coerceOutputValue(value))}`;
     } else {
       for (const [name, fieldValue] of Object.entries(value)) {
         const field = type.getFields()[name];
@@ -59,11 +59,11 @@ export class InputCoordinates {
    */
   *listPossible(
     node: ValueNode | undefined,
-    input: Pick<GraphQLInputField, 'type' | 'defaultValue'>,
+    input: InputWithDefault,
   ): Generator<string> {
     const type = getNamedType(input.type);
     if (node === undefined) {
-      if (input.defaultValue !== undefined) yield* this.#listReachable(type);
+      if (hasDefault(input)) yield* this.#listReachable(type);
       return;
     }
 
@@ -75,7 +75,7 @@ export class InputCoordinates {
     } else if (node.kind === Kind.OBJECT && isInputObjectType(type)) {
       for (const field of Object.values(type.getFields())) {
         const fieldNode = node.fields.find(({ name }) => name.value === field.name);
-        if (fieldNode === undefined && field.defaultValue === undefined) continue;
+        if (fieldNode === undefined && !hasDefault(field)) continue;
 
         yield `${type.name}.${field.name}`;
         yield* this.listPossible(fieldNode?.value, field);

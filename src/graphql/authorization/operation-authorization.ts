@@ -1,23 +1,22 @@
 import {
   getArgumentValues,
-  getVariableValues,
   GraphQLError,
   type DocumentNode,
   type FieldNode,
   type GraphQLSchema,
   type OperationDefinitionNode,
   type SelectionNode,
+  type VariableValues,
 } from 'graphql';
 import type { Identity } from '../../auth/identity.js';
 import { isVisitorSubject } from '../../auth/visitors.js';
 import { describeMissingPermission } from '../../records/model/permissions.js';
 import type { ValidOperation } from '../documents.js';
 import { isSkipped } from '../execution/collect-fields.js';
+import { planVariables } from '../execution/inputs.js';
 import { walkSelectedFields, type SelectedField } from '../execution/selected-fields.js';
 import { InputCoordinates } from './input-coordinates.js';
 import type { FieldPermissions } from './permission-table.js';
-
-type Variables = Readonly<Record<string, unknown>>;
 
 /** Returns the error for an operation that the identity must not execute, or null. */
 type AuthorizeOperation = (operation: ValidOperation, identity: Identity) => GraphQLError | null;
@@ -37,14 +36,15 @@ export function createOperationAuthorizer(
     const maxRequired = getMaxRequiredPermissions(operation, document);
     if (maxRequired !== null && hasAllPermissions(identity, maxRequired)) return null;
 
-    const { coerced } = getVariableValues(schema, operation.variableDefinitions ?? [], variables ?? {});
+    // The coercion is that of the executor, which accepts more than graphql-js: an input can omit a field named `valueOf`.
+    const { variableValues } = planVariables(schema, operation)(variables ?? {}, { hideSuggestions: true });
     // With invalid variables, execution reports their errors and resolves nothing.
-    if (coerced === undefined) return null;
+    if (variableValues === undefined) return null;
 
-    const isIncluded = (selection: SelectionNode) => !isSkipped(selection, coerced);
+    const isIncluded = (selection: SelectionNode) => !isSkipped(selection, variableValues);
     const inputs = new InputCoordinates();
     for (const selected of walkSelectedFields(schema, { document, operation }, isIncluded)) {
-      for (const coordinate of listUsedCoordinates(selected, coerced, inputs)) {
+      for (const coordinate of listUsedCoordinates(selected, variableValues, inputs)) {
         const required = fieldPermissions.get(coordinate) ?? [];
         const missing = required.find((permission) => !identity.permissions.has(permission));
         if (missing !== undefined) {
@@ -83,12 +83,12 @@ function createForbiddenError(
  */
 function* listUsedCoordinates(
   { type, field, node, root }: SelectedField,
-  variables: Variables,
+  variables: VariableValues,
   inputs: InputCoordinates,
 ): Generator<string> {
   if (node === root) yield `${type.name}.${field.name}`;
 
-  let values: Variables;
+  let values: Readonly<Record<string, unknown>>;
   try {
     values = getArgumentValues(field, node, variables);
   } catch {
@@ -130,12 +130,6 @@ export function createMaxRequiredPermissions(
     return inputs.isComplete ? required : null;
   }
 
-  return (operation, document) => {
-    const cached = cache.get(operation);
-    if (cached !== undefined) return cached;
-
-    const required = collectPermissions(operation, document);
-    cache.set(operation, required);
-    return required;
-  };
+  return (operation, document) =>
+    cache.getOrInsertComputed(operation, () => collectPermissions(operation, document));
 }

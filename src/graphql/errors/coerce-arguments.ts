@@ -5,6 +5,7 @@ import {
   isListType,
   isNonNullType,
   Kind,
+  replaceVariables,
   valueFromASTUntyped,
   type ArgumentNode,
   type GraphQLArgument,
@@ -22,6 +23,7 @@ import {
   createRequiredInputError,
   type InputError,
 } from '../../base/errors.js';
+import { coerceDefault } from '../execution/default-values.js';
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -103,11 +105,12 @@ export class ArgumentCoercion {
     pathPrefix: string,
   ): Values {
     const values: Record<string, unknown> = Object.create(null);
-    for (const { name, type, defaultValue } of fields) {
+    for (const field of fields) {
+      const { name, type } = field;
       const path = pathPrefix + name;
       const input = members.get(name) ?? { value: undefined };
       const coerced = this.#coerceValue(input, type, path);
-      const value = coerced === undefined ? defaultValue : coerced;
+      const value = coerced === undefined ? coerceDefault(field) : coerced;
       values[name] = this.#checkRequired(value, type, path);
       members.delete(name);
     }
@@ -179,8 +182,10 @@ export class ArgumentCoercion {
 
   #coerceLeaf(input: RawInput, type: GraphQLLeafType, path: string): unknown {
     try {
-      if ('node' in input) return type.parseLiteral(input.node, this.#options.variables);
-      return type.parseValue(input.value);
+      if ('value' in input) return type.coerceInputValue(input.value);
+      // Only `JSON` has literals with variables inside, and lacks `coerceInputLiteral`.
+      if (type.coerceInputLiteral) return type.coerceInputLiteral(replaceVariables(input.node));
+      return type.coerceInputValue(valueFromASTUntyped(input.node, this.#options.variables));
     } catch (error) {
       const value = 'node' in input ? valueFromASTUntyped(input.node) : input.value;
       return this.#reportInvalid(path, this.#explainInvalidLeaf(type, value, error));

@@ -1,9 +1,9 @@
 import {
   BREAK,
-  coerceInputValue,
   isInputType,
   Kind,
   typeFromAST,
+  validateInputValue,
   visit,
   type ASTNode,
   type DocumentNode,
@@ -32,7 +32,7 @@ interface BadValue {
   readonly reason: string;
 }
 
-const literalKinds: ReadonlySet<Kind> = new Set([
+const literalKinds: ReadonlySet<Kind> = new Set<Kind>([
   Kind.INT,
   Kind.FLOAT,
   Kind.STRING,
@@ -93,14 +93,14 @@ function findBadValuesInVariable(
 
   const variablePath = findVariablePath(definition, document);
   const found: BadValue[] = [];
-  const onError: Parameters<typeof coerceInputValue>[2] = (path, _value, { message: reason }) => {
+  const onError = ({ message: reason }: GraphQLError, path: readonly (string | number)[]): void => {
     const steps = path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`));
     found.push({ field: variablePath + steps.join(''), reason });
     if (found.length === maxInputErrors) throw new RangeError('More errors than graphql-js reports');
   };
 
   try {
-    coerceInputValue(value, type, onError, hideSuggestions);
+    validateInputValue(value, type, onError, hideSuggestions);
   } catch (error) {
     // A RangeError ends the search early: from `onError`, or from a stack overflow in a deeply nested value.
     if (!(error instanceof RangeError)) throw error;

@@ -13,6 +13,7 @@ import {
   type GraphQLSchema,
   type SelectionNode,
   type SelectionSetNode,
+  type VariableValues,
 } from 'graphql';
 
 export type Fragments = ReadonlyMap<string, FragmentDefinitionNode>;
@@ -62,7 +63,7 @@ export function collectFields(
 }
 
 /** True if `@skip` or `@include` excludes the selection. */
-export function isSkipped(selection: SelectionNode, variables: Readonly<Record<string, unknown>>): boolean {
+export function isSkipped(selection: SelectionNode, variables: VariableValues): boolean {
   try {
     return (
       getDirectiveValues(GraphQLSkipDirective, selection, variables)?.['if'] === true ||

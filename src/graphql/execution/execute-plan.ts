@@ -1,4 +1,4 @@
-import { GraphQLError, locatedError, OperationTypeNode, type ExecutionResult } from 'graphql';
+import { GraphQLError, locatedError, OperationTypeNode, type ExecutionResult, type VariableValues } from 'graphql';
 import { asObject } from '../../base/json.js';
 import { findPreview } from '../../base/previews.js';
 import { createNullError, locateError } from './field-errors.js';
@@ -35,10 +35,10 @@ interface ExecutionInput {
  * the two. Never throws or rejects. Returns a promise only if a resolver does.
  */
 export function executePlan(plan: OperationPlan, input: ExecutionInput): MaybePromise<ExecutionResult> {
-  const { coerced, errors } = plan.coerceVariables(input.variableValues ?? {}, {
+  const { variableValues, errors } = plan.coerceVariables(input.variableValues ?? {}, {
     hideSuggestions: input.hideSuggestions === true,
   });
-  return coerced === undefined ? { errors } : new Execution(plan, input, coerced).run();
+  return errors === undefined ? new Execution(plan, input, variableValues).run() : { errors };
 }
 
 /**
@@ -57,7 +57,7 @@ interface EarlyFields {
 /** The state of one execution of a plan. */
 class Execution {
   readonly plan: OperationPlan;
-  readonly variables: InputValues;
+  readonly variables: VariableValues;
   readonly context: unknown;
   readonly rootValue: unknown;
   /** Caches the last permission check, because the next rows of a list have the same field. */
@@ -74,7 +74,7 @@ class Execution {
   constructor(
     plan: OperationPlan,
     { contextValue, rootValue }: Omit<ExecutionInput, 'variableValues'>,
-    variables: InputValues,
+    variables: VariableValues,
   ) {
     this.plan = plan;
     this.variables = variables;

@@ -1,4 +1,5 @@
 import {
+  coerceInputLiteral,
   getArgumentValues,
   getVariableValues,
   GraphQLInputObjectType,
@@ -14,11 +15,12 @@ import {
   type GraphQLSchema,
   type OperationDefinitionNode,
   type ValueNode,
-  valueFromAST,
+  type VariableValues,
 } from 'graphql';
 import { isObject } from '../../base/json.js';
 import { getOperationKind } from '../../base/operation-kind.js';
 import { hasVariableArguments } from '../../records/api/field-cache.js';
+import { coerceDefault, hasDefault } from './default-values.js';
 
 /*
  * Fast paths for valid variables and arguments: graphql-js looks up their types for each request, which takes a tenth of the time of a
@@ -36,7 +38,8 @@ export type CoerceVariables = (
 interface InputDefinition {
   readonly name: string;
   readonly type: GraphQLInputType;
-  readonly defaultValue: unknown;
+  /** Undefined if the input has no default. */
+  readonly coercedDefault: unknown;
 }
 
 // The limit on variable errors that `execute` of graphql-js has.
@@ -60,7 +63,7 @@ function reuseCoercedVariables(coerceVariables: CoerceVariables): CoerceVariable
     if (known !== undefined) return known;
 
     const result = coerceVariables(given, options);
-    const values = result.coerced && Object.values(result.coerced);
+    const values = result.variableValues && Object.values(result.variableValues.coerced);
     const isImmutable = values?.every((value) => value === null || typeof value !== 'object') ?? false;
     if (isImmutable) results.set(given, result);
     return result;
@@ -76,15 +79,18 @@ function createVariableCoercer(
     const type = typeFromAST(schema, typeNode);
     // Validation has ensured an input type: this check only narrows the type.
     if (!isInputType(type)) continue;
-    definitions.push({ name: variable.name.value, type, defaultValue: valueFromAST(defaultValue, type) });
+    const coercedDefault = defaultValue && coerceInputLiteral(defaultValue, type);
+    definitions.push({ name: variable.name.value, type, coercedDefault });
   }
 
-  // The fast path assigns to a plain object, where the key `__proto__` would set the prototype.
-  const canUseFastPath = definitions.every(({ name }) => name !== '__proto__');
+  // The fast path fills a plain object, where `__proto__` would set the prototype, and an omitted `$valueOf` would have a value.
+  const canUseFastPath = definitions.every(({ name }) => !(name in Object.prototype));
+  const findSources = (given: InputValues) =>
+    getVariableValues(schema, variableDefinitions, given).variableValues?.sources ?? {};
 
   return (given, options) => {
     try {
-      if (canUseFastPath) return { coerced: coerceAll(given, definitions) };
+      if (canUseFastPath) return { variableValues: new LazyVariableValues(coerceAll(given, definitions), given, findSources) };
     } catch {
       // graphql-js repeats the coercion below, and reports the errors.
     }
@@ -92,12 +98,33 @@ function createVariableCoercer(
   };
 }
 
+type VariableSources = VariableValues['sources'];
+
+/** The variables of one execution. `sources` is computed on access, because valid requests rarely need it. */
+class LazyVariableValues implements VariableValues {
+  readonly coerced: InputValues;
+  readonly #given: InputValues;
+  readonly #findSources: (given: InputValues) => VariableSources;
+  #sources: VariableSources | null = null;
+
+  constructor(coerced: InputValues, given: InputValues, findSources: (given: InputValues) => VariableSources) {
+    this.coerced = coerced;
+    this.#given = given;
+    this.#findSources = findSources;
+  }
+
+  get sources(): VariableSources {
+    this.#sources ??= this.#findSources(this.#given);
+    return this.#sources;
+  }
+}
+
 /** Coerces the value of each defined input, or takes its default. Throws if a value is missing or invalid. */
 function coerceAll(given: InputValues, inputs: readonly InputDefinition[]): InputValues {
   const values: Record<string, unknown> = {};
-  for (const { name, type, defaultValue } of inputs) {
+  for (const { name, type, coercedDefault } of inputs) {
     if (Object.hasOwn(given, name)) values[name] = coerce(given[name], type);
-    else if (defaultValue !== undefined) values[name] = defaultValue;
+    else if (coercedDefault !== undefined) values[name] = coercedDefault;
     else if (type instanceof GraphQLNonNull) throw new TypeError('A missing value');
   }
   return values;
@@ -120,7 +147,7 @@ function coerce(value: unknown, type: GraphQLInputType): unknown {
   }
   if (type instanceof GraphQLInputObjectType) return coerceObject(value, type);
 
-  const parsed: unknown = type.parseValue(value);
+  const parsed: unknown = type.coerceInputValue(value);
   if (parsed === undefined) throw new TypeError('An invalid value');
   return parsed;
 }
@@ -133,18 +160,20 @@ function coerceObject(value: unknown, type: GraphQLInputObjectType): InputValues
     if (!(name in fields)) throw new TypeError('An unknown field');
   }
 
-  let fieldList = fieldListCache.get(type);
-  if (fieldList === undefined) {
-    fieldList = Object.values(fields);
-    fieldListCache.set(type, fieldList);
-  }
-  return coerceAll(value, fieldList);
+  return coerceAll(value, fieldListCache.getOrInsertComputed(type, listInputDefinitions));
 }
+
+const listInputDefinitions = (type: GraphQLInputObjectType): readonly InputDefinition[] =>
+  Object.values(type.getFields()).map((field) => ({
+    name: field.name,
+    type: field.type,
+    coercedDefault: coerceDefault(field),
+  }));
 
 const noArguments: InputValues = Object.freeze({});
 
 /** Computes a value from the coerced variables. Returns undefined for an omitted variable or an invalid value. */
-type ReadValue = (variables: InputValues) => unknown;
+type ReadValue = (variables: VariableValues) => unknown;
 
 /** The reader for one argument, or for one field of an input object. */
 interface NamedReader {
@@ -156,7 +185,7 @@ interface NamedReader {
 export function planArguments(
   field: GraphQLField<unknown, unknown>,
   node: FieldNode | undefined,
-): (variables: InputValues) => InputValues {
+): (variables: VariableValues) => InputValues {
   if (node === undefined || field.args.length === 0) return () => noArguments;
 
   const argumentNodes = node.arguments ?? [];
@@ -170,10 +199,12 @@ export function planArguments(
   }
 
   const readers: NamedReader[] = [];
-  for (const { name, type, defaultValue } of field.args) {
-    const argumentNode = argumentNodes.find((argument) => argument.name.value === name);
+  for (const argument of field.args) {
+    const { name, type } = argument;
+    const argumentNode = argumentNodes.find((each) => each.name.value === name);
+    const coercedDefault = coerceDefault(argument);
     if (argumentNode !== undefined) readers.push({ name, read: planValue(argumentNode.value, type) });
-    else if (defaultValue !== undefined) readers.push({ name, read: () => defaultValue });
+    else if (coercedDefault !== undefined) readers.push({ name, read: () => coercedDefault });
   }
   return (variables) => readInto({}, readers, variables) ?? getArgumentValues(field, node, variables);
 }
@@ -182,7 +213,7 @@ export function planArguments(
 function readInto(
   target: Record<string, unknown>,
   readers: readonly NamedReader[],
-  variables: InputValues,
+  variables: VariableValues,
 ): InputValues | null {
   for (const { name, read } of readers) {
     const value = read(variables);
@@ -193,16 +224,15 @@ function readInto(
 }
 
 /**
- * Returns a faster equivalent of `valueFromAST` for one value. For an object literal it reads only the fields that
+ * Returns a faster equivalent of `coerceInputLiteral` for one value. For an object literal it reads only the fields that
  * the literal has, whereas graphql-js visits every field of the type, and filter types have many.
  */
 function planValue(node: ValueNode, type: GraphQLInputType): ReadValue {
-  const readWithGraphqlJs: ReadValue = (variables) => valueFromAST(node, type, variables);
+  const readWithGraphqlJs: ReadValue = (variables) => coerceInputLiteral(node, type, variables);
   if (node.kind !== Kind.OBJECT || !(type instanceof GraphQLInputObjectType)) return readWithGraphqlJs;
 
   const fields = Object.values(type.getFields());
-  const hasDefaults = fields.some(({ defaultValue }) => defaultValue !== undefined);
-  if (type.isOneOf || hasDefaults) return readWithGraphqlJs;
+  if (type.isOneOf || fields.some(hasDefault)) return readWithGraphqlJs;
 
   const readers: NamedReader[] = [];
   for (const field of fields) {

@@ -23,6 +23,7 @@ import {
   type OperationDefinitionNode,
   type SelectionNode,
   type SelectionSetNode,
+  type VariableValues,
 } from 'graphql';
 import { hasOwnResolver } from '../../records/api/own-resolvers.js';
 import {
@@ -69,7 +70,7 @@ export interface FieldPlan {
   /** The resolver to call. Null if the value is simply read from the source: by `read`, or else as a property. */
   readonly resolve: GraphQLFieldResolver<unknown, unknown> | null;
   /** Returns the arguments of the field. Throws GraphQLError if they are invalid. */
-  readonly coerceArguments: (variables: InputValues) => InputValues;
+  readonly coerceArguments: (variables: VariableValues) => InputValues;
   readonly shape: ValuePlan;
   /**
    * The scalar type, if the executor can copy the value straight from the source. Null for other types, and for a field with arguments.
@@ -112,14 +113,8 @@ export function createPlanner(
   schema: GraphQLSchema,
 ): (document: DocumentNode, operation: OperationDefinitionNode) => OperationPlan | null {
   const plans = new WeakMap<OperationDefinitionNode, OperationPlan | null>();
-  return (document, operation) => {
-    const cached = plans.get(operation);
-    if (cached !== undefined) return cached;
-
-    const plan = planOperation(schema, document, operation);
-    plans.set(operation, plan);
-    return plan;
-  };
+  return (document, operation) =>
+    plans.getOrInsertComputed(operation, () => planOperation(schema, document, operation));
 }
 
 /**

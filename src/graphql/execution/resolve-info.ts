@@ -1,5 +1,4 @@
-import type { GraphQLResolveInfo } from 'graphql';
-import type { InputValues } from './inputs.js';
+import type { GraphQLResolveInfo, GraphQLResolveInfoHelpers, VariableValues } from 'graphql';
 import type { FieldPlan, OperationPlan } from './plan.js';
 
 /** The position of a value in the response, as a linked list that leads back to the root. */
@@ -17,9 +16,20 @@ export function extendResponsePath(
 /** What all fields of one execution have in common. */
 interface Execution {
   readonly plan: OperationPlan;
-  readonly variables: InputValues;
+  readonly variables: VariableValues;
   readonly rootValue: unknown;
 }
+
+/** The gateway has no hook that waits for tracked work, so tracking only keeps a rejection from being unhandled. */
+const asyncHelpers: GraphQLResolveInfoHelpers = {
+  promiseAll: (values) => Promise.all(values),
+  track: (values) => void Promise.allSettled(values),
+};
+
+const getAsyncHelpers = () => asyncHelpers;
+
+/** The resolvers of the gateway take their signal from the context. */
+const getAbortSignal = () => undefined;
 
 /** The argument `info` of a resolver. Its properties are computed on access, because most resolvers never read them. */
 export class LazyResolveInfo implements GraphQLResolveInfo {
@@ -62,5 +72,11 @@ export class LazyResolveInfo implements GraphQLResolveInfo {
   }
   get variableValues() {
     return this.#execution.variables;
+  }
+  get getAbortSignal() {
+    return getAbortSignal;
+  }
+  get getAsyncHelpers() {
+    return getAsyncHelpers;
   }
 }

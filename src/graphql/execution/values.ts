@@ -23,7 +23,7 @@ export function serializePlainLeaf(leaf: PlainLeaf, value: unknown): string | nu
 
 /** Serializes a scalar or an enum value. Throws if the type cannot represent the value. */
 export function serializeLeaf(type: GraphQLLeafType, value: unknown): unknown {
-  const serialized: unknown = type.serialize(value);
+  const serialized: unknown = type.coerceOutputValue(value);
   if (serialized == null) throw new Error(`${type.name} cannot represent the value of its field`);
   return serialized;
 }

@@ -13,6 +13,7 @@ import {
   type GraphQLType,
 } from 'graphql';
 import { isObject } from '../../base/json.js';
+import { hasDefault, type InputWithDefault } from '../execution/default-values.js';
 
 /* Builds examples from the schema, and prints the forms that hints show. */
 
@@ -20,10 +21,8 @@ export type Field = GraphQLField<unknown, unknown>;
 export type Values = Readonly<Record<string, unknown>>;
 
 /** An argument, or a field of an input object. */
-export interface Input {
+export interface Input extends InputWithDefault {
   readonly name: string;
-  readonly type: GraphQLInputType;
-  readonly defaultValue: unknown;
 }
 
 /** Stands for `$name` in a value that is otherwise JSON. */
@@ -43,8 +42,7 @@ export const isValues = (value: unknown): value is Values => isObject(value) && 
 /** As everywhere in GraphQL, a single value counts as a list of one item. */
 export const toList = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [value]);
 
-export const isRequired = ({ type, defaultValue }: Input): boolean =>
-  isNonNullType(type) && defaultValue === undefined;
+export const isRequired = (input: Input): boolean => isNonNullType(input.type) && !hasDefault(input);
 
 export const isList = (type: GraphQLType): boolean => isListType(getNullableType(type));
 

@@ -70,7 +70,7 @@ const maxNotes = 4;
 
 /** Matches the errors of graphql-js that another name, value or type of a variable resolves, apart from BAD_USER_INPUT. */
 const correctablePattern =
-  /^(Cannot query field|Unknown argument|Unknown type)|is not defined by type|was not provided|must have a selection|used in position/;
+  /^(Cannot query field|Unknown argument|Unknown type)|not to include unknown field|was not provided|must have a selection|used in position/;
 
 /** Appends the form to write to the messages of errors that refuse a request. The forms reveal names of the schema. */
 export function addHints(errors: readonly GraphQLError[], request: RefusedRequest): void {
@@ -105,8 +105,12 @@ function isCorrectable(error: GraphQLError): boolean {
   return code === 'GRAPHQL_VALIDATION_FAILED' && correctablePattern.test(error.message);
 }
 
+/** The suggestion for an unknown input field precedes the value; any other suggestion ends the message. */
+const removeSuggestion = (message: string): string =>
+  message.replace(/\. Did you mean [\w ",]+\? Found:/, ', found:').replace(/ Did you mean [\w ",{}.]+\?$/, '');
+
 function appendHint(message: string, { text, keepsSuggestion }: Hint): string {
-  const problem = keepsSuggestion ? message : message.replace(/ Did you mean [\w ",{}.]+\?$/, '');
+  const problem = keepsSuggestion ? message : removeSuggestion(message);
   return /[.?]$/.test(problem) ? `${problem} ${text}` : `${problem}. ${text}`;
 }
 

@@ -98,9 +98,11 @@ class ResponseBuilder {
     if (resolve === null) return null;
 
     const context = null;
-    return Reflect.apply(resolve, undefined, [source, coerceArguments({}), context, this.#info]);
+    return Reflect.apply(resolve, undefined, [source, coerceArguments(noVariables), context, this.#info]);
   }
 }
+
+const noVariables = { sources: {}, coerced: {} };
 
 /** Each field has its own object for a type such as `[String!]`, so such a type is identified by its text. */
 function toTypeKey(type: unknown): unknown {

@@ -1,4 +1,4 @@
-import { OperationTypeNode, type GraphQLNamedType, type GraphQLSchema } from 'graphql';
+import { GraphQLSchema, OperationTypeNode, type GraphQLInterfaceType, type GraphQLNamedType } from 'graphql';
 import type { SlicedWork } from '../../base/slices.js';
 
 /*
@@ -68,11 +68,18 @@ export function isGeneratedAlike(
   return first != null && first === second;
 }
 
-/** Returns a view of a schema that lists only these types. It is for functions of graphql-js that would build every type. */
+/**
+ * Returns a view of a schema that lists only these types. It is for functions of graphql-js that would build every type. The view does not
+ * inherit `assumeValid`.
+ */
 export function selectTypes(schema: GraphQLSchema, types: readonly GraphQLNamedType[]): GraphQLSchema {
   const typeMap = Object.fromEntries(types.map((type) => [type.name, type]));
-  return Object.create(schema, {
-    getTypeMap: { value: () => typeMap },
-    getType: { value: (name: string) => (Object.hasOwn(typeMap, name) ? typeMap[name] : undefined) },
+  return Object.assign(new GraphQLSchema({ directives: schema.getDirectives() }), {
+    getTypeMap: () => typeMap,
+    getType: (name: string) => (Object.hasOwn(typeMap, name) ? typeMap[name] : undefined),
+    getQueryType: () => schema.getQueryType(),
+    getMutationType: () => schema.getMutationType(),
+    getSubscriptionType: () => schema.getSubscriptionType(),
+    getImplementations: (type: GraphQLInterfaceType) => schema.getImplementations(type),
   });
 }

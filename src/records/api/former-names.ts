@@ -99,12 +99,13 @@ function findAliasName(field: AnyField, siblings: Record<string, AnyField>): str
 
 function createAlias<Field extends AnyField>(field: Field, aliasName: string): Field {
   const { formerName: _formerName, deprecation: _deprecation, ...inherited } = field.extensions;
-  return {
-    ...field,
+  // The copy keeps the class of the field, whose methods graphql-js calls.
+  const alias: Field = Object.create(Object.getPrototypeOf(field));
+  return Object.assign(alias, field, {
     name: aliasName,
     deprecationReason: describeReplacement(field.name),
     extensions: { ...inherited, presentName: field.name },
-  };
+  });
 }
 
 /**

@@ -1,12 +1,13 @@
 import {
   assertInputType,
+  assertNullableType,
   assertOutputType,
+  coerceInputLiteral,
   GraphQLDirective,
   GraphQLList,
   GraphQLNonNull,
   DirectiveLocation,
   Kind,
-  valueFromAST,
   type DefinitionNode,
   type DirectiveDefinitionNode,
   type GraphQLEnumValueConfigMap,
@@ -29,7 +30,7 @@ export type FindType = (name: string) => GraphQLNamedType;
 export function toType(node: TypeNode, findType: FindType): GraphQLType {
   if (node.kind === Kind.NAMED_TYPE) return findType(node.name.value);
   if (node.kind === Kind.LIST_TYPE) return new GraphQLList(toType(node.type, findType));
-  return new GraphQLNonNull(toType(node.type, findType));
+  return new GraphQLNonNull(assertNullableType(toType(node.type, findType)));
 }
 
 /** Lists the fields and enum values that a definition has. */
@@ -45,7 +46,7 @@ function toInputValues(nodes: readonly InputValueDefinitionNode[], findType: Fin
   const configs: GraphQLInputFieldConfigMap = Object.create(null);
   for (const node of nodes) {
     const type = assertInputType(toType(node.type, findType));
-    const defaultValue = valueFromAST(node.defaultValue, type);
+    const defaultValue = node.defaultValue && coerceInputLiteral(node.defaultValue, type);
     configs[node.name.value] = { type, defaultValue, description: node.description?.value, astNode: node };
   }
   return configs;

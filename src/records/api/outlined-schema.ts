@@ -30,9 +30,11 @@ interface SchemaOutline {
   readonly types: ReadonlyMap<string, TypeOutline>;
   /** The directives that the base lacks. */
   readonly directives: readonly DirectiveDefinitionNode[];
+  readonly assumeValid: boolean;
 }
 
-export function* createOutlinedSchema({ base, types, directives }: SchemaOutline): SlicedWork<GraphQLSchema> {
+export function* createOutlinedSchema(outline: SchemaOutline): SlicedWork<GraphQLSchema> {
+  const { base, types, directives, assumeValid } = outline;
   const deferrals = new Deferrals((name) => printSource(types.get(name)));
   const { findType } = new TypeBuilder(types, deferrals);
 
@@ -73,7 +75,7 @@ export function* createOutlinedSchema({ base, types, directives }: SchemaOutline
 
   // The constructor would build every type that it is given, and all that they refer to.
   const allDirectives = [...base.getDirectives(), ...directives.map((node) => toDirective(node, findType))];
-  const schema = Object.assign(new GraphQLSchema({ directives: allDirectives }), {
+  const schema = Object.assign(new GraphQLSchema({ directives: allDirectives, assumeValid }), {
     getTypeMap: () => getTypeMap(types),
     getType: (name: string) => (types.has(name) ? findType(name) : undefined),
     getQueryType: () => query,

@@ -94,11 +94,12 @@ export class SchemaDraft {
   }
 
   /** Returns the base schema with all additions. @throws Error if a member is not in the schema; for a deferred type, at its first use */
-  *build(): SlicedWork<GraphQLSchema> {
+  *build({ assumeValid = false } = {}): SlicedWork<GraphQLSchema> {
     const schema = yield* createOutlinedSchema({
       base: this.#base,
       types: this.#types,
       directives: this.#directives,
+      assumeValid,
     });
     for (const name of this.#projectTypes) {
       const type = schema.getType(name);

@@ -95,7 +95,7 @@ export function compareTimes(a: unknown, b: unknown): number {
 const storedTimePattern = /^([+-]?\d{4,}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?Z$/;
 
 // Saved before the patch below replaces it. It serves resolvers that return a Date, a number, or a string with an offset.
-const { serialize: originalSerialize } = GraphQLDateTime;
+const { coerceOutputValue: originalSerialize } = GraphQLDateTime;
 
 function serialize(value: unknown): unknown {
   const match = typeof value === 'string' ? storedTimePattern.exec(value) : null;
@@ -105,9 +105,18 @@ function serialize(value: unknown): unknown {
   return `${upToSeconds}.${padFraction(fraction)}Z`;
 }
 
-/** Patches the scalar of graphql-scalars to keep nanoseconds. A copy would conflict with the original, which other types use. */
+const parseValue = (value: unknown): Date => parse(value);
+const parseLiteral = (node: ValueNode): Date => parse(node.kind === Kind.STRING ? node.value : null, node);
+
+/**
+ * Patches the scalar of graphql-scalars to keep nanoseconds. A copy would conflict with the original, which other types use. graphql-js has
+ * two names for each method, and plugins can call either.
+ */
 export const dateTimeScalar = Object.assign(GraphQLDateTime, {
+  coerceOutputValue: serialize,
+  coerceInputValue: parseValue,
+  coerceInputLiteral: parseLiteral,
   serialize,
-  parseValue: (value: unknown) => parse(value),
-  parseLiteral: (node: ValueNode) => parse(node.kind === Kind.STRING ? node.value : null, node),
+  parseValue,
+  parseLiteral,
 });

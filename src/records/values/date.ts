@@ -11,7 +11,7 @@ function parse(value: unknown, nodes: ValueNode | null = null): string {
 export const dateScalar = new GraphQLScalarType({
   name: 'Date',
   description: 'A day without a time or a zone, such as "2026-01-31".',
-  serialize: (value) => parse(value),
-  parseValue: (value) => parse(value),
-  parseLiteral: (node) => parse(node.kind === Kind.STRING ? node.value : null, node),
+  coerceOutputValue: (value) => parse(value),
+  coerceInputValue: (value) => parse(value),
+  coerceInputLiteral: (node) => parse(node.kind === Kind.STRING ? node.value : null, node),
 });

@@ -40,6 +40,7 @@ export const jsonScalar = new GraphQLScalarType({
   name: 'JSON',
   description: 'A JSON value, not a string that contains JSON. Integers beyond 2^53 are strings.',
   parseValue: (value) => parseValue(value),
+  // With `coerceInputLiteral`, graphql-js would first turn the variables inside into literals, whose keys must be GraphQL names.
   parseLiteral: (node, variables) => parseValue(valueFromASTUntyped(node, variables), node),
 });
 

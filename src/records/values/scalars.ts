@@ -47,9 +47,9 @@ function createNumberScalar({ name, description, rule, parse }: NumberScalarOpti
     name,
     description,
     // A number from Tarantool is exact, even 2^53, which `parseValue` would reject.
-    serialize: (value) => parseValue(typeof value === 'number' ? BigInt(value) : value),
-    parseValue,
-    parseLiteral: (node) => {
+    coerceOutputValue: (value) => parseValue(typeof value === 'number' ? BigInt(value) : value),
+    coerceInputValue: parseValue,
+    coerceInputLiteral: (node) => {
       const isStringOrNumber =
         node.kind === Kind.INT || node.kind === Kind.FLOAT || node.kind === Kind.STRING;
       return parseText(isStringOrNumber ? node.value : null, () => print(node), node);
@@ -96,14 +96,14 @@ function parseBase64(value: unknown, nodes: ValueNode | null = null): string {
 export const base64Scalar = new GraphQLScalarType({
   name: 'Base64',
   description: 'Bytes in Base64 (RFC 4648), with padding.',
-  serialize: (value) => parseBase64(value),
-  parseValue: (value) => parseBase64(value),
-  parseLiteral: (node) => parseBase64(node.kind === Kind.STRING ? node.value : null, node),
+  coerceOutputValue: (value) => parseBase64(value),
+  coerceInputValue: (value) => parseBase64(value),
+  coerceInputLiteral: (node) => parseBase64(node.kind === Kind.STRING ? node.value : null, node),
 });
 
 export function isAcceptedBy(scalar: GraphQLLeafType, value: unknown): boolean {
   try {
-    scalar.parseValue(value);
+    scalar.coerceInputValue(value);
     return true;
   } catch {
     return false;

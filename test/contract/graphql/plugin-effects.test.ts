@@ -1,8 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ApolloServerPluginCacheControl } from '@apollo/server/plugin/cacheControl';
-import { ApolloServerPluginDisableSuggestions } from '@apollo/server/plugin/disableSuggestions';
 import { expect, test } from 'vitest';
-import type { Plugin } from '../../../src/graphql/plugins.js';
 import { ClusterUnavailableError } from '../../../src/replicaset/errors.js';
 import { startGateway } from '../http/gateway-under-test.js';
 import { overSocket } from '../http/transports.js';
@@ -41,9 +39,9 @@ test.each([
     query: 'query ($read: ReadOptions) { employee(id: 1, read: $read) { name } }',
     variables: { read: { nod: 'a' } },
   },
-])('the plugin that disables suggestions removes those for $query', async (operation) => {
-  const ask = async (plugins: readonly Plugin[]) => {
-    await using gateway = await startGateway({ plugins, settings: { introspection: true } });
+])('with a plugin, only a public schema gets suggestions for $query', async (operation) => {
+  const ask = async (settings: { introspection: boolean }) => {
+    await using gateway = await startGateway({ plugins: [{}], settings });
     const socket = overSocket(gateway);
     const results = [
       (await gateway.post(operation.query, operation.variables)).body,
@@ -52,8 +50,8 @@ test.each([
     socket.dispose();
     return results.map((result) => /Did you mean|Write:/.test(JSON.stringify(result)));
   };
-  expect(await ask([{}])).toEqual([true, true]);
-  expect(await ask([ApolloServerPluginDisableSuggestions()])).toEqual([false, false]);
+  expect(await ask({ introspection: true })).toEqual([true, true]);
+  expect(await ask({ introspection: false })).toEqual([false, false]);
 });
 
 test('a call that gets the last moments of an operation names the deadline of the operation', async () => {

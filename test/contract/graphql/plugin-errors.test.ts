@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { shareGraphQL } from '../../../src/extensions/shared-graphql.js';
 import { startGateway } from '../http/gateway-under-test.js';
 
-/** What the gateway sees of the class in graphql 17, which has nothing in common with the class in its own copy. */
-class ErrorOfGraphQL17 extends Error {
+/** What the gateway sees of the class in a copy of graphql that a plugin has bundled. It has nothing in common with the class in its own copy. */
+class ErrorOfOtherCopy extends Error {
   override readonly name = 'GraphQLError';
   readonly [Symbol.toStringTag] = 'GraphQLError';
   readonly extensions: object;
@@ -26,8 +26,8 @@ async function postWithPluginThatThrows(thrown: Error) {
   return { status, errors: body.errors };
 }
 
-test("a plugin's error of graphql 17 is not masked", async () => {
-  const error = new ErrorOfGraphQL17('Name the operation', { code: 'UNNAMED', http: { status: 422 } });
+test("a plugin's error of a bundled copy of graphql is not masked", async () => {
+  const error = new ErrorOfOtherCopy('Name the operation', { code: 'UNNAMED', http: { status: 422 } });
   expect(await postWithPluginThatThrows(error)).toEqual({
     status: 422,
     errors: [{ message: 'Name the operation', extensions: { code: 'UNNAMED' } }],

@@ -10,6 +10,7 @@ import {
   isObjectType,
   isRequiredInputField,
   type GraphQLField,
+  type GraphQLArgument,
   type GraphQLInputField,
   type GraphQLInputType,
   type GraphQLObjectType,
@@ -49,7 +50,9 @@ export const values: Readonly<Record<string, readonly (string | number | boolean
 const valuesByType = new Map(Object.entries(values));
 
 /** The fake cluster has no children: rules/two-worlds.test.ts generates them for a real one. */
-const hasChildren = ({ type }: GraphQLInputField): boolean => /Of\w+Input$/.test(getNamedType(type).name);
+type Member = GraphQLArgument | GraphQLInputField;
+
+const hasChildren = ({ type }: Member): boolean => /Of\w+Input$/.test(getNamedType(type).name);
 
 /** A cursor of an earlier response, by its index. */
 class AnsweredCursor {
@@ -163,7 +166,7 @@ export class OperationGenerator {
   }
 
   /** One member at each level. */
-  #oneOf(members: readonly GraphQLInputField[], depth: number): fc.Arbitrary<Given> {
+  #oneOf(members: readonly Member[], depth: number): fc.Arbitrary<Given> {
     if (depth > maxInputDepth) return fc.constant({});
     return fc.constantFrom(...members).chain(({ name, type }) => {
       const inner = getNamedType(type);
@@ -175,7 +178,7 @@ export class OperationGenerator {
   }
 
   /** Values for the arguments of a field, or the members of an input object: all that are required, and few others. */
-  #given(members: readonly GraphQLInputField[], depth = 0): fc.Arbitrary<Given> {
+  #given(members: readonly Member[], depth = 0): fc.Arbitrary<Given> {
     const required = members.filter(isRequiredInputField);
     const others = members.filter((member) => !isRequiredInputField(member) && !hasChildren(member));
     return fc

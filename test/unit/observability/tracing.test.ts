@@ -1,9 +1,9 @@
 import { hrTimeToMilliseconds, W3CTraceContextPropagator } from '@opentelemetry/core';
 import {
-  BasicTracerProvider,
+  TracerProvider,
   InMemorySpanExporter,
   SimpleSpanProcessor,
-} from '@opentelemetry/sdk-trace-base';
+} from '@opentelemetry/sdk-trace';
 import { getOperationAST, parse } from 'graphql';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { AttemptTally } from '../../../src/observability/attempt-tally.js';
@@ -15,7 +15,7 @@ import { traceOperations } from '../../../src/observability/tracing.js';
 
 function trace(label = {}) {
   const exporter = new InMemorySpanExporter();
-  const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+  const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
   const calls = new Set<(call: FinishedCall) => void>();
   const waits = new Set<(wait: FinishedWait) => void>();
   const { observer, attempts, stop } = traceOperations({

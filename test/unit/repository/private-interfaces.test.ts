@@ -51,7 +51,6 @@ test('each private interface has a test', () => {
 
 // An alias that matches nothing is no error: the bundle would only be slower.
 test.each([
-  ['../jsutils/instanceOf.mjs', 'graphql/type/definition.mjs'],
   ['@apollo/utils.createhash', '@apollo/server/dist/esm/requestPipeline.js'],
 ])('%s, which the bundle replaces, is imported by %s', (specifier, importer) => {
   expect(read('tools/build/bundle.ts')).toContain(`'${specifier}':`);

@@ -8,7 +8,7 @@ function coerceTwice(text: string, given: InputValues) {
   const operation = getOperationAST(parse(text));
   if (operation == null) throw new Error('The document has no operation');
   const coerceVariables = planVariables(schema, operation);
-  const coerce = () => coerceVariables(given, { hideSuggestions: false }).coerced;
+  const coerce = () => coerceVariables(given, { hideSuggestions: false }).variableValues?.coerced;
   return { first: coerce(), second: coerce() };
 }
 

@@ -7,7 +7,7 @@ test.each(['9007199254740993', '-9223372036854775808', '18446744073709551615'])(
   (digits) => {
     expect(parseStoredJson(`{"a":[true,${digits}]}`)).toEqual({ a: [true, digits] });
     expect(() => jsonScalar.parseValue([Number(digits)])).toThrow('as strings');
-    expect(() => jsonScalar.parseLiteral(parseValue(`{a: ${digits}}`))).toThrow('as strings');
+    expect(() => jsonScalar.parseLiteral(parseValue(`{a: ${digits}}`), {})).toThrow('as strings');
   },
 );
 

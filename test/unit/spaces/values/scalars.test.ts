@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { parseValue as parseLiteral } from 'graphql';
+import { parseConstValue as parseLiteral } from 'graphql';
 import { describe, expect, test } from 'vitest';
 import { dateTimeScalar } from '../../../../src/records/values/date-time.js';
 import { compareExactly } from '../../../../src/records/values/exact-number.js';
@@ -34,7 +34,7 @@ test.each<[given: unknown, stored: string]>([
   ['5E-323', '5e-323'],
 ])('a Decimal can be %j', (given, stored) => {
   expect(decimal.parseValue(given)).toBe(stored);
-  expect(decimal.parseLiteral(parseLiteral(JSON.stringify(given)))).toBe(stored);
+  expect(decimal.coerceInputLiteral?.(parseLiteral(JSON.stringify(given)))).toBe(stored);
   expect(decimal.serialize(String(given))).toBe(stored);
 });
 
@@ -93,7 +93,7 @@ describe('a DateTime', () => {
     ['+012026-01-01T00:00:00Z', '+012026-01-01T00:00:00.000Z'],
   ])('%s keeps all digits', (given, stored) => {
     expect(asJson(dateTimeScalar.parseValue(given))).toBe(stored);
-    expect(asJson(dateTimeScalar.parseLiteral(parseLiteral(JSON.stringify(given))))).toBe(stored);
+    expect(asJson(dateTimeScalar.coerceInputLiteral(parseLiteral(JSON.stringify(given))))).toBe(stored);
     expect(asJson(dateTimeScalar.serialize(dateTimeScalar.parseValue(given)))).toBe(stored);
   });
 
@@ -136,7 +136,7 @@ test('a price with up to 15 digits is stored as it was typed: as a number, a lit
       // No zeros at the end: a JSON number does not have them.
       const typed = `${whole}.${String(fraction).padStart(6, '0').replace(/0+$/, '')}`;
       expect(decimal.parseValue(JSON.parse(typed))).toBe(typed);
-      expect(decimal.parseLiteral(parseLiteral(typed))).toBe(typed);
+      expect(decimal.coerceInputLiteral?.(parseLiteral(typed))).toBe(typed);
       expect(decimal.serialize(decimal.parseValue(typed))).toBe(typed);
     }),
     runs,

@@ -4,6 +4,7 @@ import {
   GraphQLFloat,
   GraphQLInt,
   GraphQLString,
+  coerceInputLiteral,
   parseValue as parseLiteral,
   type GraphQLScalarType,
 } from 'graphql';
@@ -43,7 +44,7 @@ test.each<[declared: object, scalar: GraphQLScalarType, values: fc.Arbitrary<unk
   await fc.assert(
     fc.property(values, (value) => {
       const json = JSON.stringify(value);
-      const literal = parseValueToStore(scalar.parseLiteral(parseLiteral(json)), field, 'input');
+      const literal = parseValueToStore(coerceInputLiteral(parseLiteral(json), scalar), field, 'input');
       const stored = parseValueToStore(scalar.parseValue(JSON.parse(json)), field, 'input');
       expect(stored).toEqual(literal);
       const key = toEqualityKey(stored, field);
