@@ -1,6 +1,10 @@
+import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
 import { FailureReporter } from './test/support/setup/failure-reporter.js';
 import { SkipReporter } from './test/support/setup/skip-reporter.js';
+
+// Vite would choose the CommonJS build of graphql, and the libraries get the ES modules from Node.js: one name, one file.
+const alias = [{ find: /^graphql$/, replacement: fileURLToPath(import.meta.resolve('graphql')) }];
 
 // Once per run. They install a missing program as `npm start` does.
 const tarantool = 'test/support/setup/tarantool-setup.ts';
@@ -35,6 +39,7 @@ const project = (
   name: string,
   { stage, timeoutMs, globalSetup = [], folder = name, exclude = [] }: Project,
 ) => ({
+  resolve: { alias },
   test: {
     name,
     globalSetup,

@@ -151,7 +151,8 @@ function createLifeCycleListener(pipeline: Pipeline): GraphQLRequestListener<Apo
       }
     },
 
-    async didResolveOperation({ contextValue, overallCachePolicy }) {
+    async didResolveOperation(requestContext) {
+      const { contextValue, overallCachePolicy } = requestContext;
       const { result } = contextValue.checked;
       // One error stops the request; `didEncounterErrors` then replaces that error with the whole list.
       if (!isPrepared(result)) throw result[0];
@@ -160,6 +161,11 @@ function createLifeCycleListener(pipeline: Pipeline): GraphQLRequestListener<Apo
       // policy, and the cache hint of a plugin cannot raise `maxAge` again.
       if (hasFreshRead(result)) overallCachePolicy.restrict({ maxAge: 0 });
       validatedDocuments.add(result.document);
+
+      // Apollo Server checks the variables before it calls the executor. Its errors get their details only if they point into the
+      // pipeline's document, and not into a copy that Apollo Server has parsed.
+      const operation = contextValue.checked.context.tracker.definition;
+      Object.assign(requestContext, { document: result.document, operation });
     },
 
     async didEncounterErrors({ errors, request, contextValue }) {

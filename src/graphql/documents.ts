@@ -1,5 +1,7 @@
 import {
+  BREAK,
   GraphQLError,
+  Kind,
   NoSchemaIntrospectionCustomRule,
   parse,
   Source,
@@ -9,6 +11,7 @@ import {
   type ASTVisitor,
   type ValidationContext,
   validate,
+  visit,
   type DocumentNode,
   type GraphQLSchema,
   type OperationDefinitionNode,
@@ -127,7 +130,10 @@ export function createDocumentCache(
 
     const errors = validate(schema, document, rules, validationOptions);
     if (errors.length > 0) {
-      for (const error of errors) annotateError(error, text, 'GRAPHQL_VALIDATION_FAILED');
+      for (const error of errors) {
+        restoreLiteralNode(error, document);
+        annotateError(error, text, 'GRAPHQL_VALIDATION_FAILED');
+      }
       return { isNew: true, document, errors };
     }
 
@@ -144,6 +150,22 @@ export function createDocumentCache(
     lastHit = { text, document };
     return { isNew: false, document };
   };
+}
+
+/**
+ * graphql-js hands a scalar or an enum a copy of a list or object literal, so the error points at a node that is not in the document. The
+ * path of the value and the hint are found by the original node.
+ */
+function restoreLiteralNode(error: GraphQLError, document: DocumentNode): void {
+  const copy = error.nodes?.[0];
+  if (copy?.kind !== Kind.LIST && copy?.kind !== Kind.OBJECT) return;
+  visit(document, {
+    enter(node) {
+      if (node.loc !== copy.loc) return undefined;
+      Object.assign(error, { nodes: [node] });
+      return BREAK;
+    },
+  });
 }
 
 const createTooLongError = (): GraphQLHttpError =>

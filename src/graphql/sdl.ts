@@ -25,7 +25,7 @@ import { buildRootFields } from '../records/api/deferred-types.js';
 
 /*
  * Prints a schema as `printSchema(lexicographicSortSchema(schema))` does, but type by type, so that the work can be interrupted.
- * Fields keep `@semanticNonNull`, which code generators need.
+ * The root types must have their default names. Fields keep `@semanticNonNull`, which code generators need.
  */
 
 type FieldConfig = GraphQLFieldConfig<unknown, unknown>;

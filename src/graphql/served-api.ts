@@ -9,8 +9,7 @@ import { checkPlugins, type Plugin } from './plugins.js';
 import { printSdlParts } from './sdl.js';
 import { buildServedSchema } from './served-schema.js';
 
-interface ApiOptions
-  extends Omit<PipelineOptions, 'hasPlugins'>, Omit<ApolloOptions, 'plugins'> {
+interface ApiOptions extends Omit<PipelineOptions, 'hasPlugins'>, Omit<ApolloOptions, 'plugins'> {
   /** True to execute without Apollo Server. */
   readonly directExecution: boolean;
   /** The Apollo Server plugins of the project. */

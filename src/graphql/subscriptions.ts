@@ -150,9 +150,7 @@ class SharedEventExecutor {
     if (typeof event !== 'object' || event === null) return this.#execute(event, prepared);
 
     const results = this.#getOrCreateResults(event, prepared.document);
-    const result = results.get(subscriptionKey) ?? this.#execute(event, prepared);
-    results.set(subscriptionKey, result);
-    return result;
+    return results.getOrInsertComputed(subscriptionKey, () => this.#execute(event, prepared));
   }
 
   #getOrCreateResults(event: object, document: DocumentNode): ResultsByKey {
@@ -163,12 +161,7 @@ class SharedEventExecutor {
       this.#resultsByEvent.set(event, eventResults);
     }
 
-    let results = eventResults.byDocument.get(document);
-    if (results === undefined) {
-      results = new Map();
-      eventResults.byDocument.set(document, results);
-    }
-    return results;
+    return eventResults.byDocument.getOrInsertComputed(document, () => new Map());
   }
 
   async #execute(event: unknown, prepared: PreparedOperation): Promise<SharedResult> {

@@ -44,9 +44,7 @@ const isText = (payload: unknown): payload is string | Buffer =>
 function compressOnce(text: string | Buffer): Promise<Buffer | null> {
   if (typeof text === 'string') return compress(text);
 
-  const compressing = compressedBuffers.get(text) ?? compress(text);
-  compressedBuffers.set(text, compressing);
-  return compressing;
+  return compressedBuffers.getOrInsertComputed(text, () => compress(text));
 }
 
 /** Resolves to null if compression fails. */

@@ -59,9 +59,9 @@ export function conflate<T>(
 
     const result = takeFirstAndKeepRest(state.backlog);
     if (result !== null) return result;
-    return new Promise((resolve) => {
-      state = { phase: 'waiting', resolve };
-    });
+    const { promise, resolve } = Promise.withResolvers<ReadResult<T>>();
+    state = { phase: 'waiting', resolve };
+    return promise;
   }
 
   function close(): void {

@@ -26,9 +26,7 @@ export function createLeadershipFeed(shards: Shards, clock: Clock): LeadershipFe
   const feeds = new WeakMap<Shard, ShardFeed>();
 
   function getOrCreateFeed(shard: Shard): ShardFeed {
-    const feed = feeds.get(shard) ?? createShardFeed(shard, { shards, clock });
-    feeds.set(shard, feed);
-    return feed;
+    return feeds.getOrInsertComputed(shard, () => createShardFeed(shard, { shards, clock }));
   }
 
   function listTopologies(): readonly Topology[] {

@@ -168,11 +168,7 @@ export class ExpensiveOperations implements OperationObserver {
   #findSignature({ definition, route }: ObservedOperation): string | null {
     if (route != null) return `route ${route.name}`;
     if (definition === null) return null;
-    let signature = this.#signatureCache.get(definition);
-    if (signature === undefined) {
-      signature = printSignature(definition);
-      this.#signatureCache.set(definition, signature);
-    }
+    const signature = this.#signatureCache.getOrInsertComputed(definition, printSignature);
     return signature;
   }
 

@@ -75,9 +75,7 @@ export class SeriesCache<FirstLabel, SecondLabel, Series> {
 
   #add(first: FirstLabel, second: SecondLabel): Series {
     const series = this.#createSeries(first, second);
-    const bySecondLabel = this.#byFirstLabel.get(first) ?? new Map<SecondLabel, Series>();
-    bySecondLabel.set(second, series);
-    this.#byFirstLabel.set(first, bySecondLabel);
+    this.#byFirstLabel.getOrInsertComputed(first, () => new Map()).set(second, series);
     return series;
   }
 }

@@ -63,5 +63,8 @@ export const readBatchOptions = (): Omit<BatchSpanProcessorOptions, 'exporter'> 
 export const readSpanLimits = (): SpanLimits =>
   readNumbers({
     attributeCountLimit: ['OTEL_SPAN_ATTRIBUTE_COUNT_LIMIT', 'OTEL_ATTRIBUTE_COUNT_LIMIT'],
-    attributeValueLengthLimit: ['OTEL_SPAN_ATTRIBUTE_VALUE_LENGTH_LIMIT', 'OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT'],
+    attributeValueLengthLimit: [
+      'OTEL_SPAN_ATTRIBUTE_VALUE_LENGTH_LIMIT',
+      'OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT',
+    ],
   });

@@ -11,7 +11,10 @@ import { isGeneratedAlike, selectTypes } from '../../records/api/deferred-types.
 import type { Space } from '../../records/model/space.js';
 
 /** The kinds of changes that are not reported. A type or directive disappears with the fields that used it, and those are reported. */
-const impliedKinds = new Set<BreakingChangeType>([BreakingChangeType.TYPE_REMOVED, BreakingChangeType.DIRECTIVE_REMOVED]);
+const impliedKinds = new Set<BreakingChangeType>([
+  BreakingChangeType.TYPE_REMOVED,
+  BreakingChangeType.DIRECTIVE_REMOVED,
+]);
 
 /** Reads `Type.field` from the description. Both names are empty if the change is not about a field. */
 function parseChangedField({ description }: BreakingChange): { typeName: string; fieldName: string } {

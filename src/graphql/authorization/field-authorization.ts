@@ -14,6 +14,7 @@ import {
 import type { Identity } from '../../auth/identity.js';
 import type { SlicedWork } from '../../base/slices.js';
 import { forEachType, isRootTypeName } from '../../records/api/deferred-types.js';
+import { getStableNodes } from '../../records/api/field-cache.js';
 import { describeMissingPermission } from '../../records/model/permissions.js';
 import type { PropertyResolver } from '../execution/plan.js';
 import type { FieldPermissions } from './permission-table.js';
@@ -114,13 +115,9 @@ export class DeniedFields {
 class FieldDeniedError extends GraphQLError {
   override readonly locations: readonly SourceLocation[] | undefined;
 
-  constructor(
-    message: string,
-    { path, fieldNodes }: GraphQLResolveInfo,
-    extensions: Record<string, unknown>,
-  ) {
-    super(message, { path: responsePathAsArray(path), extensions });
-    this.locations = findLocations(fieldNodes);
+  constructor(message: string, info: GraphQLResolveInfo, extensions: Record<string, unknown>) {
+    super(message, { path: responsePathAsArray(info.path), extensions });
+    this.locations = findLocations(getStableNodes(info));
   }
 }
 
@@ -138,17 +135,10 @@ function createWithoutStack<T>(create: () => T): T {
   }
 }
 
-// Locations are cached, because finding a location scans the document from its beginning. The array of nodes can be the
-// key, because graphql-js passes the same array for all rows of a list.
+// Locations are cached, because finding a location scans the document from its beginning.
 const locationCache = new WeakMap<readonly FieldNode[], readonly SourceLocation[]>();
 
-function findLocations(nodes: readonly FieldNode[]): readonly SourceLocation[] {
-  const cached = locationCache.get(nodes);
-  if (cached !== undefined) return cached;
-
-  const locations = nodes.flatMap(({ loc }) =>
-    loc === undefined ? [] : [getLocation(loc.source, loc.start)],
+const findLocations = (stableNodes: readonly FieldNode[]): readonly SourceLocation[] =>
+  locationCache.getOrInsertComputed(stableNodes, (nodes) =>
+    nodes.flatMap(({ loc }) => (loc === undefined ? [] : [getLocation(loc.source, loc.start)])),
   );
-  locationCache.set(nodes, locations);
-  return locations;
-}

@@ -57,10 +57,7 @@ export class InputCoordinates {
    * Yields the coordinates that an argument or an input field could use, whatever the variables are. `node` is its
    * value in the document, or undefined if the document omits it.
    */
-  *listPossible(
-    node: ValueNode | undefined,
-    input: InputWithDefault,
-  ): Generator<string> {
+  *listPossible(node: ValueNode | undefined, input: InputWithDefault): Generator<string> {
     const type = getNamedType(input.type);
     if (node === undefined) {
       if (hasDefault(input)) yield* this.#listReachable(type);

@@ -1,4 +1,10 @@
-import { GraphQLError, locatedError, OperationTypeNode, type ExecutionResult, type VariableValues } from 'graphql';
+import {
+  GraphQLError,
+  locatedError,
+  OperationTypeNode,
+  type ExecutionResult,
+  type VariableValues,
+} from 'graphql';
 import { asObject } from '../../base/json.js';
 import { findPreview } from '../../base/previews.js';
 import { createNullError, locateError } from './field-errors.js';

@@ -90,7 +90,8 @@ function createVariableCoercer(
 
   return (given, options) => {
     try {
-      if (canUseFastPath) return { variableValues: new LazyVariableValues(coerceAll(given, definitions), given, findSources) };
+      if (canUseFastPath)
+        return { variableValues: new LazyVariableValues(coerceAll(given, definitions), given, findSources) };
     } catch {
       // graphql-js repeats the coercion below, and reports the errors.
     }
@@ -107,7 +108,11 @@ class LazyVariableValues implements VariableValues {
   readonly #findSources: (given: InputValues) => VariableSources;
   #sources: VariableSources | null = null;
 
-  constructor(coerced: InputValues, given: InputValues, findSources: (given: InputValues) => VariableSources) {
+  constructor(
+    coerced: InputValues,
+    given: InputValues,
+    findSources: (given: InputValues) => VariableSources,
+  ) {
     this.coerced = coerced;
     this.#given = given;
     this.#findSources = findSources;

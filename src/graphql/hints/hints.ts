@@ -107,7 +107,9 @@ function isCorrectable(error: GraphQLError): boolean {
 
 /** The suggestion for an unknown input field precedes the value; any other suggestion ends the message. */
 const removeSuggestion = (message: string): string =>
-  message.replace(/\. Did you mean [\w ",]+\? Found:/, ', found:').replace(/ Did you mean [\w ",{}.]+\?$/, '');
+  message
+    .replace(/\. Did you mean [\w ",]+\? Found:/, ', found:')
+    .replace(/ Did you mean [\w ",{}.]+\?$/, '');
 
 function appendHint(message: string, { text, keepsSuggestion }: Hint): string {
   const problem = keepsSuggestion ? message : removeSuggestion(message);

@@ -51,12 +51,12 @@ export class BuildQueue<Result> {
 
     const build = known ?? { ...request, waiters: new Set() };
     this.#builds.set(getBuildKey(build), build);
-    return new Promise((resolve, reject) => {
-      const waiter = { build, deadlineAt, signal, resolve, reject };
-      build.waiters.add(waiter);
-      if (build !== this.#running) this.#waitList.add(waiter);
-      if (this.#running === null) void this.#runBuilds();
-    });
+    const { promise, resolve, reject } = Promise.withResolvers<Result>();
+    const waiter = { build, deadlineAt, signal, resolve, reject };
+    build.waiters.add(waiter);
+    if (build !== this.#running) this.#waitList.add(waiter);
+    if (this.#running === null) void this.#runBuilds();
+    return promise;
   }
 
   /** Never rejects. The loop also finds the builds that arrive meanwhile. */

@@ -12,6 +12,7 @@ import {
 import { asObject } from '../../base/json.js';
 import type { SlicedWork } from '../../base/slices.js';
 import { forEachType } from '../../records/api/deferred-types.js';
+import { getStableNodes } from '../../records/api/field-cache.js';
 import type { CancelSignal } from '../../replicaset/replica-set.js';
 import { isThenable } from '../execution/values.js';
 import type { ItemizedCost } from './cost.js';
@@ -122,12 +123,10 @@ export class CostMeter {
   }
 
   #getOrAddList(info: GraphQLResolveInfo): CountedList {
-    let list = this.#lists.get(info.fieldNodes);
-    if (list === undefined) {
-      list = { info, costPerRow: this.#budget.estimateRowCost(info), cost: 0 };
-      this.#lists.set(info.fieldNodes, list);
-    }
-    return list;
+    return this.#lists.getOrInsertComputed(getStableNodes(info), (fieldNodes) => {
+      const costPerRow = this.#budget.estimateRowCost({ fieldNodes, parentType: info.parentType });
+      return { info, costPerRow, cost: 0 };
+    });
   }
 
   #findCostliestList(): CountedList {

@@ -41,7 +41,7 @@ export function createCostEstimator(schema: GraphQLSchema): (operation: ValidOpe
   return createCachingEstimator({ schema, costs: collectFieldCosts(schema), unsizedRows: null });
 }
 
-/** A list field at one place in a document. `fieldNodes` is the same array for every parent object, so it can be a cache key. */
+/** A list field at one place in a document. `fieldNodes` must come from `getStableNodes`, because it is a cache key. */
 export type SelectedList = Pick<GraphQLResolveInfo, 'fieldNodes' | 'parentType'>;
 
 /**
@@ -66,11 +66,9 @@ export function createCostItemizer(schema: GraphQLSchema): (operation: ValidOper
   return (valid) => ({
     base: estimateBase(valid),
     estimateRowCost({ fieldNodes, parentType }) {
-      let formula = rowFormulas.get(fieldNodes);
-      if (formula === undefined) {
-        formula = new Estimator(valid, model).estimateRow(fieldNodes, parentType);
-        rowFormulas.set(fieldNodes, formula);
-      }
+      const formula = rowFormulas.getOrInsertComputed(fieldNodes, () =>
+        new Estimator(valid, model).estimateRow(fieldNodes, parentType),
+      );
       return evaluateCost(formula, valid.variables ?? {});
     },
   });
@@ -82,11 +80,9 @@ function createCachingEstimator(model: CostModel): (operation: ValidOperation) =
 
   return (valid) => {
     const { operation, variables } = valid;
-    let formula = formulas.get(operation);
-    if (formula === undefined) {
-      formula = new Estimator(valid, model).estimateOperation(operation);
-      formulas.set(operation, formula);
-    }
+    const formula = formulas.getOrInsertComputed(operation, () =>
+      new Estimator(valid, model).estimateOperation(operation),
+    );
     return Math.ceil(evaluateCost(formula, variables ?? {}));
   };
 }
@@ -195,9 +191,9 @@ class Estimator {
   #estimateCostliestType(sets: readonly SelectionSetNode[], abstractType: GraphQLNamedType): CostFormula {
     const costs = listObjectTypes(abstractType, this.#scope.schema).map((type) => {
       const key = buildSelectionKey(type, sets);
-      const cost = this.#possibleTypeCosts.get(key) ?? this.#estimateObject(sets, type, noSizes);
-      this.#possibleTypeCosts.set(key, cost);
-      return cost;
+      return this.#possibleTypeCosts.getOrInsertComputed(key, () =>
+        this.#estimateObject(sets, type, noSizes),
+      );
     });
     return pickHighestCost(costs);
   }

@@ -61,9 +61,7 @@ function indexByText(items: readonly (string | null)[]): Map<string | null, numb
   const indexesByText = new Map<string | null, number[]>();
   for (let index = items.length - 1; index >= 0; index -= 1) {
     const text = items[index] ?? null;
-    const indexes = indexesByText.get(text);
-    if (indexes === undefined) indexesByText.set(text, [index]);
-    else indexes.push(index);
+    indexesByText.getOrInsertComputed(text, () => []).push(index);
   }
   return indexesByText;
 }

@@ -28,11 +28,10 @@ export function createLiveQueryOpener(
 
   return (prepared, live) => {
     const key = buildSharingKey(prepared, live);
-    let query = openQueries.get(key);
-    if (query === undefined) {
-      query = new SharedQuery(prepared, live, { ...options, onEnd: () => openQueries.delete(key) });
-      openQueries.set(key, query);
-    }
+    const query = openQueries.getOrInsertComputed(
+      key,
+      () => new SharedQuery(prepared, live, { ...options, onEnd: () => openQueries.delete(key) }),
+    );
 
     if (options.replaced.aborted) query.moveToNewSchema();
     return query.subscribe(prepared);
@@ -144,9 +143,9 @@ class SharedQuery {
           return { done: false, value: json };
         }
 
-        await new Promise<void>((resolve) => {
-          subscriber.wake = resolve;
-        });
+        const woken = Promise.withResolvers<void>();
+        subscriber.wake = woken.resolve;
+        await woken.promise;
       }
       return iteratorDone;
     };

@@ -54,9 +54,7 @@ export class SpaceDescriptions {
   *#build(permissions: Permissions): SlicedWork<CachedText> {
     const answers = new Map<string, boolean>();
     const has = (permission: string): boolean => {
-      const answer = answers.get(permission) ?? permissions.has(permission);
-      answers.set(permission, answer);
-      return answer;
+      return answers.getOrInsertComputed(permission, () => permissions.has(permission));
     };
     const descriptions = yield* describeSpacesInSlices(this.#api, { has });
     const json = yield* encodeInSlices(splitJson(descriptions, 1));

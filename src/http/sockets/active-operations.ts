@@ -52,10 +52,10 @@ export class ActiveOperations {
 
   /** Resolves when every query and mutation has ended. */
   drain(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#onDrained = resolve;
-      if (this.#hasOnlySubscriptions) resolve();
-    });
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#onDrained = resolve;
+    if (this.#hasOnlySubscriptions) resolve();
+    return promise;
   }
 
   cancel(id: string): void {

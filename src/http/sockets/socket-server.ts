@@ -178,11 +178,7 @@ export class SocketServer {
 
   /** Returns the id of a socket, which is the prefix of the request ids of its operations. */
   #getOrAssignSocketId(request: IncomingMessage): string {
-    const known = this.#socketIds.get(request);
-    if (known !== undefined) return known;
-    const id = chooseRequestId(request.headers);
-    this.#socketIds.set(request, id);
-    return id;
+    return this.#socketIds.getOrInsertComputed(request, () => chooseRequestId(request.headers));
   }
 
   /** Pings every client, and terminates the sockets that have not answered the previous ping. */

@@ -4,22 +4,47 @@ import { isResolverWrapped } from './own-resolvers.js';
 
 /*
  * The resolver of a nested field runs for each parent row, always with the same arguments and selection. These caches keep
- * what the resolver derives from the arguments and the selection. An entry lives as long as the array `info.fieldNodes`. The
- * gateway's executor keeps that array while the document is cached, and graphql-js keeps it for one execution. Errors are not
- * cached.
+ * what the resolver derives from the arguments and the selection. An entry lives as long as the array of `getStableNodes`.
+ * Errors are not cached.
  */
+
+type FieldNodes = readonly FieldNode[];
+
+const stableArrays = new WeakSet<FieldNodes>();
+/** The stable arrays of each execution, by their first node. Each execution has its own object `variableValues`. */
+const arraysByExecution = new WeakMap<object, Map<FieldNode | undefined, FieldNodes[]>>();
+
+/**
+ * Returns `info.fieldNodes` as one array for all parent objects, so that it can be the key of a cache: graphql-js makes a new array for
+ * each call of a resolver. The array stays for one execution of graphql-js, and with the gateway's executor while the document is cached.
+ */
+export function getStableNodes(info: Pick<GraphQLResolveInfo, 'fieldNodes' | 'variableValues'>): FieldNodes {
+  const { fieldNodes } = info;
+  if (stableArrays.has(fieldNodes)) return fieldNodes;
+
+  const arraysByFirstNode = arraysByExecution.getOrInsertComputed(info.variableValues, () => new Map());
+  // A field of a fragment can be merged with other fields at each place where the fragment is used.
+  const arrays = arraysByFirstNode.getOrInsertComputed(fieldNodes[0], () => []);
+  const known = arrays.find(
+    (nodes) => nodes.length === fieldNodes.length && nodes.every((node, index) => node === fieldNodes[index]),
+  );
+  if (known !== undefined) return known;
+
+  arrays.push(fieldNodes);
+  stableArrays.add(fieldNodes);
+  return fieldNodes;
+}
 
 /** Makes a function that depends only on the selection of a field run once for each place in an operation. */
 export function cacheBySelection<Result>(
   compute: (info: GraphQLResolveInfo) => Result,
 ): (info: GraphQLResolveInfo) => Result {
-  const entries = new WeakMap<readonly FieldNode[], { readonly result: Result }>();
+  const entries = new WeakMap<FieldNodes, { readonly result: Result }>();
   return (info) => {
-    let entry = entries.get(info.fieldNodes);
-    if (entry === undefined) {
-      entry = { result: compute(info) };
-      entries.set(info.fieldNodes, entry);
-    }
+    // The first lookup is all that the gateway's executor needs, for each row.
+    const entry =
+      entries.get(info.fieldNodes) ??
+      entries.getOrInsertComputed(getStableNodes(info), () => ({ result: compute(info) }));
     return entry.result;
   };
 }
@@ -45,7 +70,7 @@ export function cacheByArguments<Args, Result extends object>(
     if (cache === null) return compute(args, info);
 
     // Each operation has its own object `variableValues`, so a result that depends on variables is not reused by the next one.
-    const key = cache.hasVariables ? info.variableValues : info.fieldNodes;
+    const key = cache.hasVariables ? info.variableValues : cache;
     let result = cache.results.get(key);
     if (result === undefined) {
       result = compute(args, info);

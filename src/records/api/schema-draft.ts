@@ -117,12 +117,12 @@ export class SchemaDraft {
   }
 
   #getOutline(name: string): TypeOutline {
-    const known = this.#types.get(name);
-    if (known !== undefined) return known;
-
-    const outline: TypeOutline = { name, origin: null, extensions: null, relatedTypes: noTypes };
-    this.#types.set(name, outline);
-    return outline;
+    return this.#types.getOrInsertComputed(name, () => ({
+      name,
+      origin: null,
+      extensions: null,
+      relatedTypes: noTypes,
+    }));
   }
 
   /** @throws Error if another type has the name */

@@ -38,11 +38,8 @@ export class TypeBuilder {
   }
 
   /** @throws Error if no such type is defined */
-  readonly findType = (name: string): GraphQLNamedType => {
-    const type = this.#types.get(name) ?? this.#createType(name);
-    this.#types.set(name, type);
-    return type;
-  };
+  readonly findType = (name: string): GraphQLNamedType =>
+    this.#types.getOrInsertComputed(name, () => this.#createType(name));
 
   #createType(name: string): GraphQLNamedType {
     const outline = this.#outlines.get(name);

@@ -68,9 +68,9 @@ test.each([
   expect(components).toContainEqual(expect.objectContaining({ purl: expect.stringMatching(library) }));
 });
 
-test('It requires Node.js 26', async () => {
+test('It requires Node.js 26.15', async () => {
   expect(JSON.parse(await packed.read('package.json')).engines).toEqual({
-    node: '>=26',
+    node: '>=26.15',
   });
 });
 

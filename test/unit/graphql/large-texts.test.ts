@@ -10,9 +10,8 @@ import { spaces } from '../../support/spaces.js';
 
 test('a schema that is printed type by type is the sorted schema of graphql-js', () => {
   const schema = buildSchema(`
-    "Root" schema { query: Root }
     directive @z(b: Int, a: Int) repeatable on QUERY | FIELD
-    type Root implements B & A { x10: U "Two" x2("Of b" b: In, a: E = Z): Int @deprecated id(z: Int, a: Int): ID }
+    type Query implements B & A { x10: U "Two" x2("Of b" b: In, a: E = Z): Int @deprecated id(z: Int, a: Int): ID }
     interface B { id(z: Int, a: Int): ID } interface A { id: ID }
     type T10 { "First" a: S } type T9 { b: Int } union U = T10 | T9
     input In @oneOf { b: Int, a: Int } enum E { Z A } scalar S @specifiedBy(url: "https://example.com")`);

@@ -1,4 +1,4 @@
-import { getOperationAST, parse } from 'graphql';
+import { buildSchema, getOperationAST, parse } from 'graphql';
 import { describe, expect, test } from 'vitest';
 import { buildClusterFieldPermissions } from '../../../src/auth/field-permissions.js';
 import {
@@ -128,5 +128,29 @@ describe('a permission is needed through every path', () => {
     expect(check(asked, identityWith(...all.filter((one) => one !== permission)))).toMatchObject({
       extensions: { permission },
     });
+  });
+});
+
+describe('an input that the client does not write out needs its permission', () => {
+  const inputSchema = buildSchema(`
+    enum Column { NAME SALARY }
+    input Order { column: Column = SALARY, isReversed: Boolean }
+    input Search { column: Column, valueOf: String }
+    type Query { byArgument(column: Column = SALARY): Int, byField(order: Order): Int, search(input: Search): Int }`);
+  const check = createOperationAuthorizer(inputSchema, new Map([['Column.SALARY', ['salaries:read']]]));
+
+  test.each([
+    ['the default of an argument', '{ byArgument }', {}],
+    ['the default of an input field', '{ byField(order: { isReversed: true }) }', {}],
+    ['a default inside a variable', 'query ($v: Order) { byField(order: $v) }', { v: {} }],
+    [
+      'a variable without its field valueOf',
+      'query ($v: Search) { search(input: $v) }',
+      { v: { column: 'SALARY' } },
+    ],
+  ])('%s', (_name, text, variables) => {
+    const asked = { ...operationIn(text), variables };
+    expect(check(asked, identityWith('salaries:read'))).toBeNull();
+    expect(check(asked, identityWith())).toMatchObject({ extensions: { permission: 'salaries:read' } });
   });
 });

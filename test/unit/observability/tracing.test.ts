@@ -1,9 +1,5 @@
 import { hrTimeToMilliseconds, W3CTraceContextPropagator } from '@opentelemetry/core';
-import {
-  TracerProvider,
-  InMemorySpanExporter,
-  SimpleSpanProcessor,
-} from '@opentelemetry/sdk-trace';
+import { TracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace';
 import { getOperationAST, parse } from 'graphql';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { AttemptTally } from '../../../src/observability/attempt-tally.js';

@@ -50,12 +50,13 @@ test('each private interface has a test', () => {
 });
 
 // An alias that matches nothing is no error: the bundle would only be slower.
-test.each([
-  ['@apollo/utils.createhash', '@apollo/server/dist/esm/requestPipeline.js'],
-])('%s, which the bundle replaces, is imported by %s', (specifier, importer) => {
-  expect(read('tools/build/bundle.ts')).toContain(`'${specifier}':`);
-  expect(read(`node_modules/${importer}`)).toContain(`from '${specifier}'`);
-});
+test.each([['@apollo/utils.createhash', '@apollo/server/dist/esm/requestPipeline.js']])(
+  '%s, which the bundle replaces, is imported by %s',
+  (specifier, importer) => {
+    expect(read('tools/build/bundle.ts')).toContain(`'${specifier}':`);
+    expect(read(`node_modules/${importer}`)).toContain(`from '${specifier}'`);
+  },
+);
 
 test('V8 has the flag that the command import turns off', () => {
   const flags = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });

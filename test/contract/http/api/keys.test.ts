@@ -64,7 +64,7 @@ test.each([
   [{ details: [] }, 'must be an object'],
   [{ details: { a: '\ud800' } }, 'surrogate'],
   [{ cover: 'aGk' }, 'Base64 must be'],
-  [{ isbn: 'b' }, 'is not defined'],
+  [{ isbn: 'b' }, 'unknown field "isbn"'],
 ])('an update with %j is refused', async (changes, reason) => {
   const query = 'mutation ($input: UpdateBookInput!) { updateBook(input: $input) { bookmark } }';
   expect(await ask(query, { input: { id: 'new', ...changes } })).toMatchObject({

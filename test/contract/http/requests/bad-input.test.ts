@@ -58,7 +58,7 @@ test.each<[string, string, RegExp]>([
   [add('name: "J", position: "M", salary: 2147483648'), 'input.salary', /^Int cannot represent non 32-bit/],
   [add('name: "J", position: "M", salary: 1e400'), 'input.salary', /^Int cannot represent/],
   [add('name: "J", position: "M", salary: "1"'), 'input.salary', /^Int cannot represent/],
-  [add('name: "J", position: "M"'), 'input', /salary.*required/],
+  [add('name: "J", position: "M"'), 'input', /required field "salary"/],
   [
     `mutation { addEmployees(input: {employees: [{${john}}, {${john}}, {${john}}, {name: "J", position: "M", salary: -1}]}) { employees { id } } }`,
     'input.employees[3].salary',
@@ -161,17 +161,23 @@ test.each<[string, string, object, string, RegExp]>([
     'input.name',
     /half of a surrogate pair/,
   ],
-  ['a field too many', addWithVariable, { data: { ...valid, age: 7 } }, 'input', /"age" is not defined/],
-  ['a field too few', addWithVariable, { data: { name: 'J', salary: 1 } }, 'input', /"position".*required/],
-  ['nothing', addWithVariable, {}, 'input', /"AddEmployeeInput!" was not provided/],
-  ['a null', addWithVariable, { data: null }, 'input', /must not be null/],
+  ['a field too many', addWithVariable, { data: { ...valid, age: 7 } }, 'input', /unknown field "age"/],
+  [
+    'a field too few',
+    addWithVariable,
+    { data: { name: 'J', salary: 1 } },
+    'input',
+    /required field "position"/,
+  ],
+  ['nothing', addWithVariable, {}, 'input', /"AddEmployeeInput!" to be provided/],
+  ['a null', addWithVariable, { data: null }, 'input', /not to be null/],
   ['a variable deep inside', salaryVariable, { n: 0.5 }, 'input.employees[0].salary', /^Int cannot/],
   [
     'a null where a default stood',
     'query ($id: ID = 1) { employee(id: $id) { id } }',
     { id: null },
     'id',
-    /must not be null/,
+    /not to be null/,
   ],
 ])('a variable with %s', async (_name, query, variables, field, reason) => {
   await expectBadInput(query, variables, { field, reason });

@@ -17,7 +17,7 @@ const authenticator: Authenticator = {
 };
 
 let gateway: GatewayUnderTest;
-const serialize = vi.spyOn(GraphQLDateTime, 'serialize');
+const serialize = vi.spyOn(GraphQLDateTime, 'coerceOutputValue');
 beforeEach(async () => {
   gateway = await startGateway({ authenticator });
 });

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -127,6 +127,79 @@ test('a plugin sees the caller, and refuses with an error of its own copy of gra
     status: 400,
     body: { errors: [{ message: 'Name the operation, ann', extensions: { code: 'UNNAMED_OPERATION' } }] },
   });
+});
+
+/** Its plugin validates as the manual says, with a rule that needs the gateway's types, and refuses with an error. */
+const validatingPlugin = `
+  const noLists = (context) => ({
+    Field(node) {
+      const type = graphql.getNullableType(context.getType());
+      if (graphql.isListType(type)) context.reportError(new graphql.GraphQLError('No lists', { nodes: node }));
+    },
+  });
+  const didResolveOperation = async ({ schema, document }) => {
+    const [error] = graphql.validate(schema, document, [...graphql.specifiedRules, noLists]);
+    if (error) throw new graphql.GraphQLError(error.message + ' in ' + graphql.versionInfo.major, { extensions: { code: 'LIST' } });
+  };
+  const plugin = { requestDidStart: async () => ({ didResolveOperation }) };`;
+
+const pluginModules = {
+  'index.mjs': `import * as graphql from 'graphql'; ${validatingPlugin} export default plugin;`,
+  'index.cjs': `const graphql = require('graphql'); ${validatingPlugin} module.exports = plugin;`,
+};
+
+/** Installs a plugin with its own copies of packages, which the project has under other names, and lists it in plugins.ts. */
+async function installPlugin(main: string, code: string, copies: Record<string, string>): Promise<void> {
+  const folder = inProject('node_modules/some-plugin');
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await mkdir(folder);
+  await writeFile(join(folder, 'package.json'), JSON.stringify({ version: '1.2.3', main }));
+  await writeFile(join(folder, main), code);
+  for (const [packageName, alias] of Object.entries(copies)) {
+    await cp(inProject(`node_modules/${alias}`), join(folder, 'node_modules', packageName), {
+      recursive: true,
+    });
+  }
+  await writeFile(inProject('plugins.ts'), "import plugin from 'some-plugin'; export default [plugin];");
+}
+
+async function expectRefusalOfLists(major: number): Promise<void> {
+  const { url } = await serve();
+  const allowed = await post(`${url}/graphql`, '{ employee(id: 1) { name } }');
+  expect(allowed.body).toEqual({ data: { employee: { name: 'Employee 1' } } });
+  const refused = await post(`${url}/graphql`, '{ artists { nodes { name } } }');
+  expect(refused.body).toMatchObject({
+    errors: [{ message: `No lists in ${major}`, extensions: { code: 'LIST' } }],
+  });
+}
+
+test('plugins.ts validates with its own copy of graphql', async () => {
+  await writeFile(
+    inProject('plugins.ts'),
+    `import * as graphql from 'graphql'; ${validatingPlugin} export default [plugin];`,
+  );
+  await expectRefusalOfLists(17);
+});
+
+test.each([
+  ['index.mjs', 17, {}],
+  ['index.cjs', 17, {}],
+  ['index.mjs', 16, { graphql: 'graphql-16' }],
+  ['index.cjs', 16, { graphql: 'graphql-16' }],
+] as const)('a plugin in %s validates with graphql %i', async (main, major, copies) => {
+  await installPlugin(main, pluginModules[main], copies);
+  await expectRefusalOfLists(major);
+});
+
+const cacheControl = '@apollo/server/plugin/cacheControl';
+
+test.each([
+  ['imports', 'index.mjs', `import '${cacheControl}'; export default { async serverWillStart() {} };`],
+  ['requires', 'index.cjs', `require('${cacheControl}'); module.exports = { async serverWillStart() {} };`],
+  ['starts', 'index.mjs', `export default { async serverWillStart() { await import('${cacheControl}'); } };`],
+])('a plugin that %s Apollo Server 5 is refused at the start, by name', async (_verb, main, code) => {
+  await installPlugin(main, code, { graphql: 'graphql-16', '@apollo/server': 'apollo-server-5' });
+  await expect(serve()).rejects.toThrow(`some-plugin 1.2.3 loads ${cacheControl} in version 5.`);
 });
 
 test('the response cache gives a response only to its own caller', async () => {

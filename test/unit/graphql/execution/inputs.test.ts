@@ -1,8 +1,10 @@
-import { buildSchema, getOperationAST, parse } from 'graphql';
+import { buildSchema, getOperationAST, getVariableValues, parse } from 'graphql';
 import { expect, test } from 'vitest';
 import { planVariables, type InputValues } from '../../../../src/graphql/execution/inputs.js';
 
-const schema = buildSchema('type Query { rows(name: String, ids: [ID!]): Int }');
+const schema = buildSchema(
+  'input Page { size: Int = 20 } type Query { rows(name: String, ids: [ID!], page: Page): Int }',
+);
 
 function coerceTwice(text: string, given: InputValues) {
   const operation = getOperationAST(parse(text));
@@ -24,4 +26,23 @@ test('a resolver that changes a list in the variables does not affect the next r
 
   expect(second).toEqual({ ids: ['1', '2'] });
   expect(second?.['ids']).not.toBe(first?.['ids']);
+});
+
+test('variables have the defaults and the sources that graphql-js gives them', () => {
+  const text =
+    'query ($name: String = "Ada", $ids: [ID!], $page: Page) { rows(name: $name, ids: $ids, page: $page) }';
+  const operation = getOperationAST(parse(text));
+  if (operation == null) throw new Error('The document has no operation');
+  const given = { ids: 1, page: {} };
+  const planned = planVariables(schema, operation)(given, { hideSuggestions: false }).variableValues;
+
+  expect(planned?.coerced).toEqual({ name: 'Ada', ids: ['1'], page: { size: 20 } });
+  const expected = getVariableValues(schema, operation.variableDefinitions ?? [], given).variableValues;
+  expect(planned?.sources).toEqual(expected?.sources);
+});
+
+test('an omitted variable named valueOf has no value', () => {
+  const { first } = coerceTwice('query ($valueOf: String) { rows(name: $valueOf) }', {});
+  expect(first).toEqual({});
+  expect(first?.['valueOf']).toBeUndefined();
 });
