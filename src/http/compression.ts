@@ -44,7 +44,9 @@ const isText = (payload: unknown): payload is string | Buffer =>
 function compressOnce(text: string | Buffer): Promise<Buffer | null> {
   if (typeof text === 'string') return compress(text);
 
-  return compressedBuffers.getOrInsertComputed(text, () => compress(text));
+  const compressing = compressedBuffers.get(text) ?? compress(text);
+  compressedBuffers.set(text, compressing);
+  return compressing;
 }
 
 /** Resolves to null if compression fails. */

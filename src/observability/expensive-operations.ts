@@ -168,7 +168,11 @@ export class ExpensiveOperations implements OperationObserver {
   #findSignature({ definition, route }: ObservedOperation): string | null {
     if (route != null) return `route ${route.name}`;
     if (definition === null) return null;
-    const signature = this.#signatureCache.getOrInsertComputed(definition, printSignature);
+    let signature = this.#signatureCache.get(definition);
+    if (signature === undefined) {
+      signature = printSignature(definition);
+      this.#signatureCache.set(definition, signature);
+    }
     return signature;
   }
 

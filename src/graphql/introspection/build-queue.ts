@@ -51,7 +51,7 @@ export class BuildQueue<Result> {
 
     const build = known ?? { ...request, waiters: new Set() };
     this.#builds.set(getBuildKey(build), build);
-    const { promise, resolve, reject } = Promise.withResolvers<Result>();
+    const { promise, resolve, reject } = Promise.withResolvers<Result | null>();
     const waiter = { build, deadlineAt, signal, resolve, reject };
     build.waiters.add(waiter);
     if (build !== this.#running) this.#waitList.add(waiter);

@@ -8,6 +8,8 @@ import {
   isListType,
   isNonNullType,
   isObjectType,
+  isArgument,
+  isRequiredArgument,
   isRequiredInputField,
   type GraphQLField,
   type GraphQLArgument,
@@ -51,6 +53,9 @@ const valuesByType = new Map(Object.entries(values));
 
 /** The fake cluster has no children: rules/two-worlds.test.ts generates them for a real one. */
 type Member = GraphQLArgument | GraphQLInputField;
+
+const isRequired = (member: Member): boolean =>
+  isArgument(member) ? isRequiredArgument(member) : isRequiredInputField(member);
 
 const hasChildren = ({ type }: Member): boolean => /Of\w+Input$/.test(getNamedType(type).name);
 
@@ -179,8 +184,8 @@ export class OperationGenerator {
 
   /** Values for the arguments of a field, or the members of an input object: all that are required, and few others. */
   #given(members: readonly Member[], depth = 0): fc.Arbitrary<Given> {
-    const required = members.filter(isRequiredInputField);
-    const others = members.filter((member) => !isRequiredInputField(member) && !hasChildren(member));
+    const required = members.filter(isRequired);
+    const others = members.filter((member) => !isRequired(member) && !hasChildren(member));
     return fc
       .subarray(others, { maxLength: Math.min(depth > maxInputDepth ? 0 : 3, others.length) })
       .chain((chosen) =>

@@ -8,18 +8,18 @@ import {
 afterEach(() => void vi.unstubAllEnvs());
 
 test.each([
-  [undefined, undefined, /^ParentBased{root=AlwaysOnSampler,/],
-  ['always_on', undefined, /^AlwaysOnSampler$/],
-  ['always_off', undefined, /^AlwaysOffSampler$/],
-  ['traceidratio', '0.25', /^TraceIdRatioBased{0.25}$/],
-  ['traceidratio', '25', /^TraceIdRatioBased{1}$/],
-  ['parentbased_always_off', undefined, /^ParentBased{root=AlwaysOffSampler,/],
-  ['parentbased_traceidratio', '0', /^ParentBased{root=TraceIdRatioBased{0},/],
-  ['xray', undefined, /^ParentBased{root=AlwaysOnSampler,/],
+  [undefined, undefined, 'ParentBased{root=AlwaysOnSampler,'],
+  ['always_on', undefined, 'AlwaysOnSampler'],
+  ['always_off', undefined, 'AlwaysOffSampler'],
+  ['traceidratio', '0.25', 'TraceIdRatioBased{0.25}'],
+  ['traceidratio', '25', 'TraceIdRatioBased{1}'],
+  ['parentbased_always_off', undefined, 'ParentBased{root=AlwaysOffSampler,'],
+  ['parentbased_traceidratio', '0', 'ParentBased{root=TraceIdRatioBased{0},'],
+  ['xray', undefined, 'ParentBased{root=AlwaysOnSampler,'],
 ])('OTEL_TRACES_SAMPLER=%s with the argument %s chooses the sampler', (name, argument, expected) => {
   vi.stubEnv('OTEL_TRACES_SAMPLER', name);
   vi.stubEnv('OTEL_TRACES_SAMPLER_ARG', argument);
-  expect(readSampler().toString()).toMatch(expected);
+  expect(readSampler().toString().split(' ')[0]).toBe(expected);
 });
 
 test('OTEL_BSP_ variables set the batches, and an invalid value is ignored', () => {
