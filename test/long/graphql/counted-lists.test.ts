@@ -115,6 +115,12 @@ test('the message names the list that costs most, by its aliases', async () => {
   expect(body.errors).toEqual([exceeded(129, 'songs')]);
 });
 
+test('the rows of a list are summed over its parents also if graphql-js executes the operation', async () => {
+  const gateway = await start(cost - 1);
+  const { body } = await gateway.post(`{ artists @skip(if: false) { nodes { ${albums} } } }`);
+  expect(body.errors).toEqual([exceeded(cost - 1, 'artists.nodes.albums.nodes.tracks')]);
+});
+
 test('no read is sent after the limit is reached, also not for rows that were within it', async () => {
   // The albums of three artists fit.
   const gateway = await start(11 + 4 * 12 + 6 * 65);

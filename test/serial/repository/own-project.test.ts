@@ -87,11 +87,10 @@ function testProject(install: string, type: 'commonjs' | 'module'): void {
     await rm(root, { recursive: true });
   });
 
-  test('installs the package and the 13 that it includes, without other warnings than the usual ones of npm', async () => {
+  test('installs the package and the 13 that it includes, without a warning', async () => {
     const warnings = (await run(install)).match(/^npm warn .*/gim) ?? [];
-    // npm lists the script `prepare` also for a tarball, which does not run it. A git URL has no integrity.
-    const expected = install === fromGit ? /install-scripts|integrity/ : /install-scripts/;
-    expect(warnings.filter((line) => !expected.test(line))).toEqual([]);
+    // npm says of every git URL that it has no integrity to check.
+    expect(warnings.filter((line) => !(install === fromGit && line.includes('integrity')))).toEqual([]);
     const lock = await read('package-lock.json');
     expect(lock.match(/"node_modules\//g)).toHaveLength(14);
     expect(lock).not.toContain('hasInstallScript');
