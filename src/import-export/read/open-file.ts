@@ -1,5 +1,5 @@
 import { listInputFields, type Space } from '../../records/model/space.js';
-import { loadTimeZoneOffsets } from '../../records/values/periods.js';
+import { findTimeZoneOffsets } from '../../records/values/periods.js';
 import { parseColumnMapping } from './column-mapping.js';
 import { ColumnRegistry, type FileReadContext } from './columns.js';
 import { openContent, type ContentOptions } from './content.js';
@@ -54,7 +54,7 @@ export async function openFile(space: Space, source: ByteSource, options: OpenOp
   );
   const headers = new HeaderMatcher(space, [...listInputFields(space), ...automaticFields], options.labels);
 
-  const zone = options.timezone === undefined ? null : await loadTimeZoneOffsets(options.timezone);
+  const zone = options.timezone === undefined ? null : findTimeZoneOffsets(options.timezone);
   const ambiguities: Ambiguities = { cellCount: 0, unsettledColumns: new Set() };
   const { warnings } = content;
   const columns = new ColumnRegistry(space, { ...options, zone, ambiguities }, warnings);

@@ -1,5 +1,5 @@
 import { BadInputError } from '../../base/errors.js';
-import { loadTimeZoneOffsets } from '../../records/values/periods.js';
+import { findTimeZoneOffsets } from '../../records/values/periods.js';
 import { parseColumnMapping } from './column-mapping.js';
 import { nullMarkerSeparator } from './null-markers.js';
 import { readChoices, type ReadChoice, type FileReadOptions } from './row-file.js';
@@ -41,7 +41,7 @@ export function parseReadOptions(
     parseChoice<ReadChoice<Name>>(name, getOption(name), readChoices[name]);
 
   const timezone = getOption('timezone') || undefined;
-  const isUnknownZone = timezone !== undefined && loadTimeZoneOffsets(timezone) === null;
+  const isUnknownZone = timezone !== undefined && findTimeZoneOffsets(timezone) === null;
   if (isUnknownZone)
     throw new BadInputError(
       'timezone',

@@ -1,5 +1,4 @@
-import { setImmediate } from 'node:timers/promises';
-import { binarySearch } from '../../base/binary-search.js';
+import { findCanonicalTimeZone } from '../../base/time-zones.js';
 
 /*
  * Rows can be grouped by the period of a date or time in a time zone. A period is represented by a number: 20260131 for a day, 202601
@@ -93,76 +92,42 @@ export function formatPeriod(
 // Changes of offset are searched between these years. Outside them, a zone keeps its first or last offset.
 const firstYear = 1840;
 const lastYear = 2100;
-/** The step of the search for changes of offset. No zone has left an offset and returned to it within this time. */
-const probeSeconds = 6 * secondsPerDay;
 
 /** A cache by canonical zone name. It needs no limit, because there are only some hundred names. */
-const offsetsByZone = new Map<string, Promise<TimeZoneOffsets>>();
+const offsetsByZone = new Map<string, TimeZoneOffsets>();
 
 /** Matches offsets from `-14:59` to `+14:59`. */
 const fixedOffset = /^[+-](0\d|1[0-4]):[0-5]\d$/;
 /** Matches three-letter names other than UTC and GMT. They are refused, because Intl reads them unexpectedly: BST is Bangladesh. */
 const ambiguousAbbreviation = /^(?!UTC|GMT)[a-z]{3}$/i;
 
-/** Returns the offsets of a zone such as `Europe/Berlin` or `+05:30`. Null for any other text. */
+/** Like `findTimeZoneOffsets`, with the offsets in a promise. */
 export function loadTimeZoneOffsets(zone: string): Promise<TimeZoneOffsets> | null {
-  if (zone === 'UTC') return Promise.resolve(utcOffsets);
-  if (fixedOffset.test(zone)) return Promise.resolve([parseOffset(zone)]);
+  const offsets = findTimeZoneOffsets(zone);
+  return offsets === null ? null : Promise.resolve(offsets);
+}
+
+/** Returns the offsets of a zone such as `Europe/Berlin` or `+05:30`. Null for any other text. */
+export function findTimeZoneOffsets(zone: string): TimeZoneOffsets | null {
+  if (zone === 'UTC') return utcOffsets;
+  if (fixedOffset.test(zone)) return listOffsets(zone);
   if (ambiguousAbbreviation.test(zone)) return null;
 
   const cached = offsetsByZone.get(zone);
   if (cached !== undefined) return cached;
 
-  const formatter = createOffsetFormatter(zone);
-  if (formatter === null) return null;
-
-  const canonicalName = formatter.resolvedOptions().timeZone;
-  const offsets = offsetsByZone.get(canonicalName) ?? probeOffsets(formatter);
-  offsetsByZone.set(canonicalName, offsets);
-  return offsets;
+  const canonicalName = findCanonicalTimeZone(zone);
+  return canonicalName === null ? null : offsetsByZone.getOrInsertComputed(canonicalName, listOffsets);
 }
 
-/** Returns a formatter whose output contains the offset of the zone, such as `GMT+01:00`. Null for an unknown zone. */
-function createOffsetFormatter(zone: string): Intl.DateTimeFormat | null {
-  try {
-    return new Intl.DateTimeFormat('en', { timeZone: zone, timeZoneName: 'longOffset', minute: 'numeric' });
-  } catch {
-    return null;
-  }
-}
+function listOffsets(zone: string): TimeZoneOffsets {
+  const start = Temporal.Instant.fromEpochMilliseconds(Date.UTC(firstYear)).toZonedDateTimeISO(zone);
+  const offsets = [start.offsetNanoseconds / 1e9];
 
-/** Finds an offset such as `+05:30` or `-00:44:30` in a string, and returns it in seconds. Returns 0 if there is no offset. */
-function parseOffset(text: string): number {
-  const match = /([+−-])(\d\d):(\d\d)(?::(\d\d))?/.exec(text);
-  if (match === null) return 0;
-
-  const [, sign, hours, minutes, seconds = '0'] = match;
-  const magnitude = 3600 * Number(hours) + 60 * Number(minutes) + Number(seconds);
-  return sign === '+' ? magnitude : -magnitude;
-}
-
-/**
- * Finds all changes of offset in the formatter's zone. Intl only tells the offset at a given time, so this steps
- * through the years, and bisects each step in which the offset has changed.
- */
-async function probeOffsets(formatter: Intl.DateTimeFormat): Promise<TimeZoneOffsets> {
-  const readOffset = (unixSeconds: number) => parseOffset(formatter.format(1000 * unixSeconds));
-  let time = Date.UTC(firstYear) / 1000;
-  const offsets = [readOffset(time)];
-  const hasNewOffset = (unixSeconds: number) => readOffset(unixSeconds) !== offsets.at(-1);
-
-  for (let year = firstYear; year < lastYear; year++) {
-    const endOfYear = Date.UTC(year + 1) / 1000;
-    while (time < endOfYear) {
-      let nextTime = time + probeSeconds;
-      if (hasNewOffset(nextTime)) {
-        nextTime = binarySearch(time + 1, nextTime, hasNewOffset);
-        offsets.push(nextTime, readOffset(nextTime));
-      }
-      time = nextTime;
-    }
-    // Lets other requests run.
-    await setImmediate();
+  let change = start.getTimeZoneTransition('next');
+  while (change !== null && change.epochMilliseconds < Date.UTC(lastYear)) {
+    offsets.push(change.epochMilliseconds / 1000, change.offsetNanoseconds / 1e9);
+    change = change.getTimeZoneTransition('next');
   }
   return offsets;
 }

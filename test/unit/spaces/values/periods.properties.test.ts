@@ -5,7 +5,7 @@ import { buildGatewaySchema } from '../../../../src/graphql/build-schema.js';
 import {
   computePeriodNumber,
   formatPeriod,
-  loadTimeZoneOffsets,
+  findTimeZoneOffsets,
 } from '../../../../src/records/values/periods.js';
 import { findPeriodRange, formatPeriodIndex, toPeriodIndex } from '../../../../web/console/state/periods.js';
 import { namePeriod } from '../../../support/calendar.js';
@@ -28,7 +28,7 @@ test.for([
 ])(
   'gateway and console have the periods of Intl in %s, also beside each change of its offset',
   async (timeZone) => {
-    const offsets = (await loadTimeZoneOffsets(timeZone)) ?? [];
+    const offsets = findTimeZoneOffsets(timeZone) ?? [];
     const change = fc.constantFrom(...offsets.filter((_, at) => at % 2 === 1));
     await fc.assert(
       fc.property(fc.oneof(change, newYear), distance, anyPeriod, (seconds, beside, period) => {
