@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { getErrorMessage } from '../../base/errors.js';
+import { findCanonicalTimeZone } from '../../base/time-zones.js';
 import { memoize } from '../../base/memoize.js';
 import { isNameOfSpace } from '../../records/model/former-names.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
@@ -192,13 +193,7 @@ function buildTaskSchema(spaces: readonly Space[]) {
     .transform((options) => ({ ...options, args: options.args ?? {}, on: options.on, times: undefined }));
 }
 
-function isTimeZone(timeZone: string): boolean {
-  try {
-    return new Intl.DateTimeFormat('en', { timeZone }).format() !== '';
-  } catch {
-    return false;
-  }
-}
+const isTimeZone = (name: string): boolean => findCanonicalTimeZone(name) !== null;
 
 function buildScheduleSchema(spaces: readonly Space[]) {
   const cronMessage = "must be a cron expression, such as '0 3 * * *'";

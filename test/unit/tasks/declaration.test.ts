@@ -38,6 +38,11 @@ test.each([
   ['Task', { retries: 3 }, 'has no option retries: use writes'],
   ['Schedule', {}, "send.cron: must be a cron expression, such as '0 3 * * *'"],
   ['Schedule', { cron: '0 25 * * *' }, 'send.cron: must be a cron expression'],
+  [
+    'Schedule',
+    { cron: '@daily', timeZone: 'SystemV/EST5' },
+    'send.timeZone: must be the name of a time zone',
+  ],
   ['Schedule', { cron: '@daily', timeZone: 'Berlin' }, 'send.timeZone: must be the name of a time zone'],
 ] as const)('%s %j is refused', (root, declaration, problem) => {
   expect(parse(root, declaration)).toEqual([expect.stringContaining(problem)]);
