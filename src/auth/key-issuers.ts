@@ -22,12 +22,11 @@ export const needsBoundKeys = (settings: {
 export const keyBindingAdvice =
   'give each key its "iss" in a JWKS (docs/security.md#several-issuers). If one provider signs for all issuers, set JWT_SHARED_KEYS=on';
 
-/** Says how many signing keys lack `iss`. Null if all have it. */
+/** Says how many keys lack `iss`. Null if all have it. */
 export function describeUnboundKeys(keys: readonly JsonWebKey[]): string | null {
-  const signingKeys = keys.filter((key) => key['use'] !== 'enc');
-  const unboundCount = signingKeys.filter(isUnbound).length;
+  const unboundCount = keys.filter(isUnbound).length;
   if (unboundCount === 0) return null;
-  return `JWT_ISSUER has several issuers, but ${unboundCount} of ${signingKeys.length} keys lack "iss"`;
+  return `JWT_ISSUER has several issuers, but ${unboundCount} of ${keys.length} keys lack "iss"`;
 }
 
 /** Returns the key, bound to no issuer at all if it lacks `iss`. */

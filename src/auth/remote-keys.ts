@@ -17,7 +17,7 @@ import {
   keyBindingAdvice,
   type JsonWebKey,
 } from './key-issuers.js';
-import { selectUsableKeys } from './static-keys.js';
+import { selectUsableKeys, type KeySelection } from './static-keys.js';
 import type { TokenKeys } from './verify-token.js';
 
 interface RemoteKeysOptions {
@@ -55,8 +55,8 @@ const retryAfterMs = 1_000;
 export class RemoteKeys implements TokenKeys {
   readonly #keySet: RemoteJWKSet;
   readonly #options: RemoteKeysOptions;
-  /** Keys of the last response that are not used, with the reason. */
-  #skipped: readonly string[] = [];
+  /** The keys of the last response. */
+  #selection = selectUsableKeys([]);
   #jwks: readonly JsonWebKey[] = [];
   #findFetched = createKeyFinder([]);
   #version = 0;
@@ -78,8 +78,8 @@ export class RemoteKeys implements TokenKeys {
       cacheMaxAge: Infinity,
       [customFetch]: async (url, request) => {
         const response = await fetchWithSizeLimit(url, request);
-        const { text, skipped } = removeUnusableKeys(await response.text());
-        this.#skipped = skipped;
+        const { text, selection } = removeUnusableKeys(await response.text());
+        this.#selection = selection;
         return new Response(text, { status: response.status });
       },
     });
@@ -153,17 +153,23 @@ export class RemoteKeys implements TokenKeys {
   /** Uses and logs the keys of the last fetch, if they have changed. `source` is the URL for the log. */
   #adoptKeys(source: string): void {
     const { log, needsBoundKeys = false } = this.#options;
-    const keysJson = JSON.stringify(this.#keySet.jwks());
+    const { usable, skipped, encryptionKeyCount } = this.#selection;
+    const keysJson = JSON.stringify({ usable, skipped });
     if (keysJson === this.#keysJson) return;
     this.#keysJson = keysJson;
-    this.#jwks = selectUsableKeys(this.#keySet.jwks()?.keys ?? []).usable;
+    this.#jwks = usable;
     this.#findFetched = createKeyFinder(needsBoundKeys ? this.#jwks.map(disableIfUnbound) : this.#jwks);
     this.#version += 1;
 
     const keyIds = this.#jwks.map(({ kid }) => kid);
     log.info({ url: source, keys: keyIds }, 'Updated the keys for token verification');
-    if (this.#skipped.length > 0)
-      log.warn({ url: source, keys: this.#skipped }, 'Some keys for token verification are not used');
+    // Keys for encryption beside signing keys are usual.
+    const isUsual = usable.length > 0 && skipped.length === encryptionKeyCount;
+    if (skipped.length > 0)
+      log[isUsual ? 'info' : 'warn'](
+        { url: source, keys: skipped },
+        'Some keys for token verification are not used',
+      );
 
     const problem = needsBoundKeys ? describeUnboundKeys(this.#jwks) : null;
     if (problem !== null) log.error({ url: source }, `${problem}, and verify no token: ${keyBindingAdvice}`);
@@ -194,15 +200,15 @@ const fetchWithSizeLimit: FetchImplementation = async (url, options) => {
  * Removes unusable keys from the JSON of a key set, because jose rejects the whole set if one key is malformed. Text
  * that is not a key set is returned unchanged.
  */
-function removeUnusableKeys(text: string): { readonly text: string; readonly skipped: readonly string[] } {
+function removeUnusableKeys(text: string): { readonly text: string; readonly selection: KeySelection } {
   try {
     const { keys, ...rest } = asObject(JSON.parse(text));
     if (Array.isArray(keys)) {
-      const { usable, skipped } = selectUsableKeys(keys);
-      return { text: JSON.stringify({ ...rest, keys: usable }), skipped };
+      const selection = selectUsableKeys(keys);
+      return { text: JSON.stringify({ ...rest, keys: selection.usable }), selection };
     }
   } catch {
     // jose reports the invalid JSON when it parses the text.
   }
-  return { text, skipped: [] };
+  return { text, selection: selectUsableKeys([]) };
 }

@@ -4,6 +4,12 @@ import { asError } from '../base/errors.js';
 import { isObject, parseJson } from '../base/json.js';
 import { listKeyAlgorithms, type Algorithm } from './algorithms.js';
 import { assertKeyOfIssuer, createKeyFinder, type JsonWebKey } from './key-issuers.js';
+import {
+  findPurposeProblem,
+  isEncryptionKey,
+  listDeclaredAlgorithms,
+  toVerificationJwk,
+} from './key-purpose.js';
 import type { TokenKeys } from './verify-token.js';
 
 /** The keys for token verification that a file contains. Unlike keys at a URL, they never change. */
@@ -25,10 +31,12 @@ export class UnusableKeyError extends Error {
 /** A JSON Web Key (JWK) that has a key type. The type `oct` is a shared secret. */
 type TypedJwk = JsonWebKey & { readonly kty: string };
 
-interface KeySelection {
-  readonly usable: readonly TypedJwk[];
+export interface KeySelection {
+  readonly usable: readonly JsonWebKey[];
   /** For each key that is not used, a reason such as `key 2: its curve is not supported`. */
   readonly skipped: readonly string[];
+  /** How many of the skipped keys are meant for encryption. */
+  readonly encryptionKeyCount: number;
 }
 
 interface PemBlock {
@@ -66,7 +74,12 @@ export function parseStaticKeys(text: string): StaticKeys {
 
   const json = parseKeyJson(text);
   if (Array.isArray(json['keys'])) return parseKeySet(json['keys']);
-  return buildFromSingleKey(importJwk(json), json);
+
+  const key = importJwk(json);
+  // The operator has chosen this key for tokens. A key that was copied from the signing side can still list only `sign`.
+  const problem = findPurposeProblem(json, { key, operations: ['verify', 'sign'] });
+  if (problem !== null) throw new UnusableKeyError(problem);
+  return buildFromSingleKey(key, json);
 }
 
 function parseKeyJson(text: string): JsonWebKey {
@@ -103,11 +116,11 @@ function parsePem(text: string): StaticKeys {
     return { ...single, skipped: problems };
   }
 
-  const { usable, skipped } = selectUsableKeys(blocks.map(convertPemToJwk));
-  const find = createLocalJWKSet({ keys: [...usable] });
+  const selection = selectUsableKeys(blocks.map(convertPemToJwk));
+  const find = createLocalJWKSet({ keys: [...selection.usable] });
   // Keys in PEM have no id, so the key id (`kid`) of a token would match none of them.
   const findIgnoringKeyId: JWTVerifyGetKey = ({ kid: _kid, ...header }, token) => find(header, token);
-  return buildFromKeySet({ usable, skipped: [...skipped, ...problems] }, findIgnoringKeyId);
+  return buildFromKeySet({ ...selection, skipped: [...selection.skipped, ...problems] }, findIgnoringKeyId);
 }
 
 /** Returns the complete PEM blocks in a string, with their indentation and line breaks repaired. */
@@ -152,7 +165,7 @@ function buildFromKeySet({ usable, skipped }: KeySelection, find: JWTVerifyGetKe
     throw new UnusableKeyError(`the set has no usable key: ${firstReason}`);
   }
 
-  const algorithms = new Set(usable.map(importJwk).flatMap(listKeyAlgorithms));
+  const algorithms = new Set(usable.flatMap((jwk) => listDeclaredAlgorithms(jwk, importJwk(jwk))));
   return { keys: createFixedTokenKeys(find), jwks: usable, algorithms, skipped };
 }
 
@@ -162,41 +175,36 @@ function createFixedTokenKeys(find: JWTVerifyGetKey): TokenKeys {
 
 /** Returns the members of a JWKS that can verify tokens. Other members are skipped, as RFC 7517, 5 recommends. */
 export function selectUsableKeys(members: readonly unknown[]): KeySelection {
-  const usable: TypedJwk[] = [];
+  const usable: JsonWebKey[] = [];
   const skipped: string[] = [];
   for (const [index, member] of members.entries()) {
-    if (!isTypedJwk(member)) {
-      skipped.push(`key ${index + 1}: it has no type (kty)`);
-      continue;
+    try {
+      usable.push(parseSetMember(member));
+    } catch (error) {
+      skipped.push(`key ${index + 1}: ${asError(error).message}`);
     }
-    const problem = findKeyProblem(member);
-    if (problem === null) usable.push(member);
-    else skipped.push(`key ${index + 1}: ${problem}`);
   }
-  return { usable, skipped };
+  return { usable, skipped, encryptionKeyCount: members.filter(isTypedJwk).filter(isEncryptionKey).length };
 }
 
-/** Returns the reason why a member of a key set is unusable, or null if it is usable. */
-function findKeyProblem(key: TypedJwk): string | null {
-  const { kty, use } = key;
-  if (!['RSA', 'EC', 'OKP'].includes(kty)) return `type ${JSON.stringify(kty)} is not supported`;
-  // Providers publish encryption keys (`enc`) beside their signing keys, so `enc` is no problem to report. jose never selects such a key.
-  if (typeof use === 'string' && !['sig', 'enc'].includes(use)) {
-    return `its use must be "sig", not ${JSON.stringify(use)}`;
-  }
+/** @throws UnusableKeyError */
+function parseSetMember(member: unknown): JsonWebKey {
+  if (!isTypedJwk(member)) throw new UnusableKeyError('it has no type (kty)');
+  if (!['RSA', 'EC', 'OKP'].includes(member.kty))
+    throw new UnusableKeyError(`type ${JSON.stringify(member.kty)} is not supported`);
 
-  try {
-    const algorithms = listKeyAlgorithms(importJwk(key));
-    return algorithms.length > 0 ? null : 'its curve is not supported';
-  } catch (error) {
-    return asError(error).message;
-  }
+  const key = importJwk(member);
+  const problem = findPurposeProblem(member, { key, operations: ['verify'] });
+  if (problem !== null) throw new UnusableKeyError(problem);
+  return toVerificationJwk(member, key);
 }
 
 function importJwk(key: JsonWebKey): KeyObject {
   if (isSecret(key)) return importSecret(key.k);
   if (isPrivateKey(key)) throw new UnusableKeyError(privateKeyMessage);
-  return importPublicKey({ key, format: 'jwk' });
+  // Node.js refuses a key whose `d` is null.
+  const { d: _empty, ...publicMembers } = key;
+  return importPublicKey({ key: publicMembers, format: 'jwk' });
 }
 
 function importSecret(value: unknown): KeyObject {
@@ -232,5 +240,7 @@ const isTypedJwk = (value: unknown): value is TypedJwk => isObject(value) && typ
 
 const isSecret = (key: JsonWebKey): boolean => key.kty === 'oct';
 
-/** True if a JWK has the parameter `d`, which holds the private part of a key pair. */
-const isPrivateKey = (key: JsonWebKey): boolean => key.d !== undefined;
+/** The members that hold the private part of a key pair. Each member of RSA reveals the whole key, also without `d`. */
+const privateMembers = ['d', 'p', 'q', 'dp', 'dq', 'qi', 'priv'];
+
+const isPrivateKey = (key: JsonWebKey): boolean => privateMembers.some((name) => Boolean(key[name]));
