@@ -8,7 +8,7 @@ import type { ExportColumn } from './request.js';
 
 /*
  * Writes an export as an .xlsx workbook. A value becomes a number or a date only if a spreadsheet keeps it exactly, and otherwise a
- * string. A string cell is never a formula.
+ * string. A string cell is never a formula or an error.
  */
 
 /** The limits of Excel: a sheet has 2^20 rows, one of which is the header. */
@@ -49,7 +49,8 @@ export function encodeWorkbook(
     const header = field.type === 'datetime' ? `${title} (UTC)` : title;
     const usualWidth = field.type === 'string' || field.type === 'datetime' ? 24 : 12;
     return {
-      header,
+      title: header,
+      header: escapeCellText(header),
       width: Math.max(header.length + 2, usualWidth),
       numFmt: textFormat,
       toCell: chooseCellMaker(field),
@@ -68,12 +69,12 @@ export function encodeWorkbook(
             value === undefined ? { value: hiddenMarker, format: textFormat } : column.toCell(value);
           if (typeof cell.value === 'string' && cell.value.length > maxCellLength)
             throw createLimitError(
-              `A cell has room for ${maxCellLength} characters, and ${column.header} has more in row ${rowCount + 1}`,
+              `A cell has room for ${maxCellLength} characters, and ${column.title} has more in row ${rowCount + 1}`,
             );
 
           // The library takes formats only by column, but reads them anew for each row. So `12.50` and `0.125` keep their digits.
           column.numFmt = cell.format;
-          return typeof cell.value === 'string' ? escapeForXml(cell.value) : cell.value;
+          return typeof cell.value === 'string' ? escapeCellText(cell.value) : cell.value;
         });
       }
     }
@@ -84,12 +85,21 @@ export function encodeWorkbook(
   return writeXlsxStream(generateRows(), { name: sheetName, columns: sheetColumns, freezePane: { rows: 1 } });
 }
 
-/** A workbook writes `_x000D_` for a character that XML cannot hold. The library escapes neither such text, nor U+FFFE and U+FFFF. */
-const escapeForXml = (text: string): string =>
-  text.replaceAll(/_(?=x[\da-fA-F]{4})|[\uFFFE\uFFFF]/g, (character) => {
-    const code = character.charCodeAt(0).toString(16).toUpperCase();
-    return `_x${code.padStart(4, '0')}_`;
-  });
+/** Matches the `#` of a string that spells an error of Excel, such as `#N/A` or `#DIV/0!`. The library would write an error cell. */
+const errorSign = /^#(?=(?:N\/A|GETTING_DATA|[A-Z/\d]+[!?])$)/;
+
+/** Matches what the library fails to escape: the start of text that looks like an escape, and two characters that XML cannot hold. */
+const unescapedCharacter = /_(?=x[\da-fA-F]{4})|[\uFFFE\uFFFF]/g;
+
+/** Returns the text with which the library writes a string cell that reads as `text`. */
+const escapeCellText = (text: string): string =>
+  text.replaceAll(unescapedCharacter, escapeCharacter).replace(errorSign, escapeCharacter);
+
+/** A workbook can write any character by its code, such as `_x000D_`. */
+function escapeCharacter(character: string): string {
+  const code = character.charCodeAt(0).toString(16).toUpperCase();
+  return `_x${code.padStart(4, '0')}_`;
+}
 
 const withNull = (emptyFormat: string, toCell: (value: unknown) => Cell) => (value: unknown) =>
   value === null ? { value, format: emptyFormat } : toCell(value);
