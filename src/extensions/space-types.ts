@@ -32,7 +32,8 @@ import { getOperationsFolder, type ProjectConfig } from './load.js';
 
 /** The options of the generated tsconfig.json. Without a tsconfig.json, an editor does not find spaces.d.ts. */
 const compilerOptions = {
-  target: 'ES2025',
+  // No numbered target has the types of Temporal.
+  target: 'ESNext',
   module: 'preserve',
   strict: true,
   // Refuses undefined as the value of a filter condition.

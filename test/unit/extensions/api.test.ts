@@ -137,6 +137,8 @@ export const parts = { ...both, get: both.members.get, update: both.users.update
 export const narrow = (filter: NonNullable<typeof types.filter.values>[number]) => ({ ...filter, name: { eq: '' } });
 // @ts-expect-error
 query({ args: { filter: t.filter('users') }, returns: t.int }, ({ filter }, db) => db.teams.count(filter));
+export const tomorrow: Temporal.PlainDate = Temporal.Now.plainDateISO().add({ days: 1 });
+export const zoned: string = new Date().toTemporalInstant().toZonedDateTimeISO('UTC').toString();
 export const passOn = (...given: Parameters<typeof query | typeof mutation | typeof task | typeof route | typeof schedule>) => given;
 `;
 
