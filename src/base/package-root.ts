@@ -1,9 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { readFileSync } from 'node:fs';
+import { findPackageJSON } from 'node:module';
+import { dirname, join } from 'node:path';
 
 /** The nearest folder above this file with a package.json, with a slash at the end. Works for source, compiled and bundled files. */
-export const packageRoot = fileURLToPath(findRoot(new URL('.', import.meta.url)));
+export const packageRoot = `${dirname(findManifest())}/`;
 
 /** Returns the path of the config.yaml that this package ships, below the package folder `root`. */
 export const getDefaultClusterConfigPath = (root: string): string =>
@@ -20,12 +20,8 @@ export function readPackageVersion(): string {
   return packageVersion;
 }
 
-function findRoot(folder: URL): URL {
-  if (existsSync(new URL('package.json', folder))) return folder;
-
-  const parent = new URL('..', folder);
-  const isFileSystemRoot = parent.href === folder.href;
-  if (isFileSystemRoot)
-    throw new Error(`No folder above ${fileURLToPath(import.meta.url)} has a package.json`);
-  return findRoot(parent);
+function findManifest(): string {
+  const path = findPackageJSON(import.meta.url);
+  if (path === undefined) throw new Error(`No folder above ${import.meta.filename} has a package.json`);
+  return path;
 }

@@ -3,21 +3,11 @@
  * affected. Libraries of fake timers stop the time instead.
  */
 
-interface TemporalInstant {
-  toZonedDateTimeISO(
-    timeZone: unknown,
-  ): Record<'toPlainDateTime' | 'toPlainDate' | 'toPlainTime', () => unknown>;
-}
-
 /** The global objects that read the time. */
 export interface Realm {
   Date: DateConstructor;
   readonly Intl: Pick<typeof Intl, 'DateTimeFormat'>;
-  /** Only in newer versions of Node.js. */
-  readonly Temporal?: {
-    readonly Instant: { fromEpochMilliseconds(ms: number): TemporalInstant };
-    readonly Now: { timeZoneId(): string };
-  };
+  readonly Temporal: typeof Temporal;
 }
 
 /** Makes the present of a realm run ahead of the real time, for the rest of the process. */
@@ -36,7 +26,7 @@ export function shiftDate(realm: Realm, getOffsetMs: () => number): void {
   RealDate.prototype.constructor = realm.Date;
 
   shiftFormats(realm.Intl.DateTimeFormat.prototype, now);
-  if (realm.Temporal !== undefined) shiftTemporal(realm.Temporal, now);
+  shiftTemporal(realm.Temporal, now);
 }
 
 /** Without an argument, a format shows the present. */
@@ -53,14 +43,15 @@ function shiftFormats(prototype: Intl.DateTimeFormat, now: () => number): void {
   };
 }
 
-function shiftTemporal({ Instant, Now }: NonNullable<Realm['Temporal']>, now: () => number): void {
+function shiftTemporal({ Instant, Now }: Realm['Temporal'], now: () => number): void {
   const instant = () => Instant.fromEpochMilliseconds(now());
-  const zonedDateTimeISO = (timeZone: unknown = Now.timeZoneId()) => instant().toZonedDateTimeISO(timeZone);
+  const zonedDateTimeISO = (timeZone: Temporal.TimeZoneLike = Now.timeZoneId()) =>
+    instant().toZonedDateTimeISO(timeZone);
   Object.assign(Now, {
     instant,
     zonedDateTimeISO,
-    plainDateTimeISO: (timeZone?: unknown) => zonedDateTimeISO(timeZone).toPlainDateTime(),
-    plainDateISO: (timeZone?: unknown) => zonedDateTimeISO(timeZone).toPlainDate(),
-    plainTimeISO: (timeZone?: unknown) => zonedDateTimeISO(timeZone).toPlainTime(),
+    plainDateTimeISO: (timeZone?: Temporal.TimeZoneLike) => zonedDateTimeISO(timeZone).toPlainDateTime(),
+    plainDateISO: (timeZone?: Temporal.TimeZoneLike) => zonedDateTimeISO(timeZone).toPlainDate(),
+    plainTimeISO: (timeZone?: Temporal.TimeZoneLike) => zonedDateTimeISO(timeZone).toPlainTime(),
   });
 }

@@ -1,4 +1,3 @@
-import { setFlagsFromString } from 'node:v8';
 import { createContext, runInContext } from 'node:vm';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -7,7 +6,6 @@ import { shiftDate } from '../../../src/testing/shift-date.js';
 
 /** Returns a function that evaluates code in a new realm, whose real time is in 1970 and whose shifted time is 2040-03-04T23:00:00Z. */
 function createShiftedRealm(): (code: string) => unknown {
-  if (!('Temporal' in globalThis)) setFlagsFromString('--harmony-temporal');
   const context = createContext();
   const realm = runInContext('Date.now = () => 1000; globalThis', context);
   shiftDate(realm, () => Date.parse('2040-03-04T23:00:00Z') - 1000);
@@ -17,16 +15,6 @@ function createShiftedRealm(): (code: string) => unknown {
 const evaluate = createShiftedRealm();
 const yearFormat = `new Intl.DateTimeFormat('en', { year: 'numeric', timeZone: 'UTC' })`;
 
-/** Some builds of Node.js 26 have no Temporal, even with the flag. */
-const hasTemporal = evaluate('typeof Temporal') !== 'undefined';
-const temporalCases: [string, unknown][] = [
-  ['Temporal.Now.instant().toString()', '2040-03-04T23:00:00Z'],
-  ['Temporal.Now.zonedDateTimeISO("UTC").hour', 23],
-  ['Temporal.Now.plainDateTimeISO("UTC").toString()', '2040-03-04T23:00:00'],
-  ['Temporal.Now.plainDateISO("UTC").toString()', '2040-03-04'],
-  ['Temporal.Now.plainTimeISO("UTC").toString()', '23:00:00'],
-];
-
 test.for<[string, unknown]>([
   ['Date.now()', Date.parse('2040-03-04T23:00:00Z')],
   ['new Date().toISOString()', '2040-03-04T23:00:00.000Z'],
@@ -34,7 +22,11 @@ test.for<[string, unknown]>([
   ['new (class extends Date { year = this.getUTCFullYear() })().year', 2040],
   [`${yearFormat}.format()`, '2040'],
   [`${yearFormat}.formatToParts()[0].value`, '2040'],
-  ...(hasTemporal ? temporalCases : []),
+  ['Temporal.Now.instant().toString()', '2040-03-04T23:00:00Z'],
+  ['Temporal.Now.zonedDateTimeISO("UTC").hour', 23],
+  ['Temporal.Now.plainDateTimeISO("UTC").toString()', '2040-03-04T23:00:00'],
+  ['Temporal.Now.plainDateISO("UTC").toString()', '2040-03-04'],
+  ['Temporal.Now.plainTimeISO("UTC").toString()', '23:00:00'],
 ])('%s has the shifted time', ([code, expected]) => {
   expect(evaluate(code)).toBe(expected);
 });
