@@ -27,7 +27,6 @@ import { readProjectName } from './config/project-name.js';
 import { resolveTracesUrl } from './config/settings.js';
 import { DisposeStack } from './base/dispose-stack.js';
 import { getErrorMessage, OperatorError } from './base/errors.js';
-import { repairJsonParse } from './base/json-parse-repair.js';
 import { mergeRepeatedWarnings } from './base/repeated-warnings.js';
 import { errorCodes } from './graphql/errors/error-codes.js';
 import type { LocalNodeControl } from './http/local-nodes.js';
@@ -111,9 +110,6 @@ export async function createGateway(
     showWarning,
   }: GatewayOptions = {},
 ): Promise<Gateway> {
-  // For a gateway that no command has started, as in a project's tests.
-  repairJsonParse();
-
   const { settings, cluster, login } = configuration;
   const accessWarnings = checkAccessMode(configuration);
   assertRulesTestIssuer(cluster.spaces, settings);

@@ -3,8 +3,7 @@
  * Tarantool nodes. The type declarations of this file are published alone, so its exports must not use imported types.
  */
 import { assertSupportedNode } from '../base/node-version.js';
-import { parseJsonExactly } from '../client/escaped-keys.js';
-import { GatewayProcess } from './gateway-process.js';
+import type { GatewayProcess } from './gateway-process.js';
 
 declare global {
   // Declares `Symbol.asyncDispose` for projects without Node's types. A reference to TypeScript's library
@@ -169,12 +168,14 @@ export class RequestError extends Error {
  */
 export async function startTestGateway({ project, env }: TestGatewayOptions = {}): Promise<TestGateway> {
   assertSupportedNode();
+  // An old Node.js can fail to load this module, and would not reach the check above.
+  const processes = await import('./gateway-process.js');
 
   // A rate limit would also count the requests of earlier tests.
   const baseEnv: NodeJS.ProcessEnv = { ...process.env, RATE_LIMIT: '0' };
   // An inherited path of a config.yaml would override the chosen project.
   if (project !== undefined) delete baseEnv['CLUSTER_CONFIG'];
-  const child = await GatewayProcess.start(project ?? '.', { ...baseEnv, ...env });
+  const child = await processes.GatewayProcess.start(project ?? '.', { ...baseEnv, ...env });
 
   const stop = () => child.stop();
   return {
@@ -226,7 +227,7 @@ function createClient(child: GatewayProcess, user: ClientIdentity): TestClient {
       for (const [name, value] of Object.entries(options?.headers ?? {})) headers.set(name, value);
 
       const response = await postToGateway(child, headers, JSON.stringify({ query, variables }));
-      const { data, errors } = parseJsonExactly(await response.text());
+      const { data, errors } = JSON.parse(await response.text());
       if (errors === undefined) return data;
 
       const message = await describeErrors(errors, child);

@@ -11,7 +11,7 @@ import { audience, createSigner, issuer } from '../../support/fakes/token-issuer
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 
 /*
- * The built program reads keys with escapes correctly, as Python and PHP write them: src/base/json-parse-repair.ts.
+ * The built program reads keys with escapes correctly, as Python and PHP write them. Node.js before 26.15 does not.
  */
 
 const operations = `

@@ -1,14 +1,10 @@
 import * as fc from 'fast-check';
 import jsonPatch from 'fast-json-patch';
 import { expect, test, vi } from 'vitest';
-import { repairJsonParse } from '../../../src/base/json-parse-repair.js';
 import { PatchedResults } from '../../../src/client/socket/patched-results.js';
 import { createJsonPatch } from '../../../src/graphql/live/json-patch.js';
 import { PatchEncoder } from '../../../src/graphql/live/patch-encoder.js';
 import { Dice } from '../../support/dice.js';
-
-// As in a gateway.
-repairJsonParse();
 
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index);
 

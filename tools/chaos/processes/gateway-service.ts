@@ -1,5 +1,4 @@
 /** The script of a `SeparateGateway`. */
-import { repairJsonParse } from '../../../src/base/json-parse-repair.js';
 import { readConfiguration } from '../../../src/config/configuration.js';
 import { createGateway, type Gateway } from '../../../src/gateway.js';
 import { isElection } from '../../../src/leadership/elections.js';
@@ -47,5 +46,4 @@ const service = {
 
 export type GatewayService = typeof service;
 
-repairJsonParse();
 serve(service);
