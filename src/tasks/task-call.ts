@@ -95,9 +95,9 @@ export async function callTask(context: AttemptContext, call: TaskCall): Promise
     { signal: null, ...call.run },
     { get: (target, key) => (key === 'signal' ? aborted.signal : Reflect.get(target, key)) },
   );
-  let rejectCall: (reason: unknown) => void;
+  const outcome = Promise.withResolvers<unknown>();
   const giveUp = (reason: unknown) => {
-    rejectCall(reason);
+    outcome.reject(reason);
     aborted.abort(reason);
   };
   const passAbort = () => giveUp(signal.reason);
@@ -111,10 +111,8 @@ export async function callTask(context: AttemptContext, call: TaskCall): Promise
   const timer = setTimeout(timeOut, timeoutMs);
   signal.addEventListener('abort', passAbort);
   try {
-    await new Promise((resolve, reject) => {
-      rejectCall = reject;
-      work.run((db) => code(input, db, run)).then(resolve, reject);
-    });
+    work.run((db) => code(input, db, run)).then(outcome.resolve, outcome.reject);
+    await outcome.promise;
   } finally {
     clearTimeout(timer);
     signal.removeEventListener('abort', passAbort);

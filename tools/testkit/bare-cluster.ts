@@ -171,9 +171,8 @@ export class BareCluster {
       await delay(writePauseMs);
     }
 
-    const closed = new Promise<void>((resolve) => {
-      killed.onClose = resolve;
-    });
+    const { promise: closed, resolve } = Promise.withResolvers<void>();
+    killed.onClose = resolve;
     const killedAt = performance.now();
     const exited = killed.kill();
     await closed;

@@ -27,7 +27,7 @@ export interface Seat {
 /** The calls that run in one shift. */
 class Crew {
   readonly seats = new Set<Seat>();
-  readonly #start = createSignal();
+  readonly #start = Promise.withResolvers<void>();
   #hasStarted = false;
   /** True if a call has joined since this was last reset. */
   hasNewCalls = false;
@@ -56,7 +56,7 @@ class Crew {
   /** Resolves when all calls have left, or after the time. */
   async waitUntilEmpty(timeoutMs: number): Promise<void> {
     if (this.seats.size === 0) return;
-    const { promise, resolve } = createSignal();
+    const { promise, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, timeoutMs);
     this.#onEmpty = resolve;
     await promise;
@@ -109,12 +109,4 @@ export class Shifts {
     this.#crew = new Crew();
     await crew.waitUntilEmpty(maxHandoverMs);
   }
-}
-
-function createSignal(): { readonly promise: Promise<void>; readonly resolve: () => void } {
-  let resolve!: () => void;
-  const promise = new Promise<void>((resolvePromise) => {
-    resolve = resolvePromise;
-  });
-  return { promise, resolve };
 }

@@ -69,9 +69,8 @@ const prefixLength = 5;
 export class IprotoClient {
   readonly #socket: Socket;
   readonly #splitter = new FrameSplitter();
-  readonly #salt: Promise<Buffer>;
+  readonly #salt = Promise.withResolvers<Buffer>();
   readonly #waiting = new Map<number, (answer: IprotoAnswer) => void>();
-  #greet: (salt: Buffer) => void = () => undefined;
   #greeted = false;
   #sync = 0;
 
@@ -83,7 +82,6 @@ export class IprotoClient {
 
   private constructor(socket: Socket) {
     this.#socket = socket;
-    this.#salt = new Promise((resolve) => (this.#greet = resolve));
     socket.on('data', (chunk: Buffer) => {
       for (const piece of this.#splitter.push(chunk)) this.#receive(piece);
     });
@@ -92,7 +90,7 @@ export class IprotoClient {
   /** By chap-sha1: the password itself is never sent. */
   async login(user: string, password: string): Promise<void> {
     const step = sha1(password);
-    const mask = sha1((await this.#salt).subarray(0, 20), sha1(step));
+    const mask = sha1((await this.#salt.promise).subarray(0, 20), sha1(step));
     const scramble = Buffer.from(step.map((byte, index) => byte ^ (mask[index] ?? 0)));
     const answer = await this.request(type.auth, [
       [key.userName, user],
@@ -154,7 +152,7 @@ export class IprotoClient {
 
   /** Sends any request and resolves to the first packet that answers it. */
   async request(requestType: number, body: readonly (readonly [number, unknown])[]): Promise<IprotoAnswer> {
-    await this.#salt;
+    await this.#salt.promise;
     const sync = ++this.#sync;
     const header = encodeMap([
       [key.type, requestType],
@@ -170,7 +168,7 @@ export class IprotoClient {
   #receive(piece: Buffer): void {
     if (!this.#greeted) {
       this.#greeted = true;
-      this.#greet(Buffer.from(piece.toString('latin1', 64, 108), 'base64'));
+      this.#salt.resolve(Buffer.from(piece.toString('latin1', 64, 108), 'base64'));
       return;
     }
     const { sync, errorNumber } = readHeader(piece);

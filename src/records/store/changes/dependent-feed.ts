@@ -215,9 +215,9 @@ class DependentSubscriber<T> {
   }
 
   #waitForArrival(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#wake = resolve;
-    });
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#wake = resolve;
+    return promise;
   }
 
   async #openLogsAtEnd(): Promise<void> {

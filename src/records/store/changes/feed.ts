@@ -162,9 +162,8 @@ export class ChangeFeed {
       if (failure !== null) throw failure.error;
 
       // The promise is created before the read, so that a change during the read also wakes the subscriber.
-      const wakeUp = new Promise<void>((resolve) => {
-        subscriber.wake = resolve;
-      });
+      const { promise: wakeUp, resolve } = Promise.withResolvers<void>();
+      subscriber.wake = resolve;
       let entries: readonly ChangeLogEntry[] = [];
       if (log !== null) {
         if (subscriber.position === null) subscriber.onStart?.(log.end);

@@ -61,9 +61,9 @@ export class MergedLogs {
   }
 
   #waitForWake(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#wake = resolve;
-    });
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#wake = resolve;
+    return promise;
   }
 
   /** Takes the first head that waits for no other shard, and starts to fetch its successor. Returns null if no head is ready. */

@@ -90,16 +90,14 @@ export class FollowedSpace {
   readonly #logs = new Map<ShardSource, OpenLog | null>();
   readonly #waiters = new Set<Waiter>();
   #isReady = false;
-  #resolveReady = (): void => {};
+  readonly #readiness = Promise.withResolvers<void>();
   #readyTimer: NodeJS.Timeout | undefined;
   #progressTimer: NodeJS.Timeout | undefined;
 
   constructor(space: Space, options: FollowerOptions) {
     this.space = space;
     this.#options = options;
-    this.ready = new Promise((resolve) => {
-      this.#resolveReady = resolve;
-    });
+    this.ready = this.#readiness.promise;
     this.#detach = options.attachSources(space, (source) => {
       const abortController = new AbortController();
       void this.#followWithRetries(source, abortController.signal);
@@ -266,7 +264,7 @@ export class FollowedSpace {
   #becomeReady(): void {
     clearTimeout(this.#readyTimer);
     this.#isReady = true;
-    this.#resolveReady();
+    this.#readiness.resolve();
     this.#wakeWaiters();
   }
 
