@@ -1,5 +1,5 @@
 import { listInputFields, type Space } from '../../records/model/space.js';
-import { findTimeZoneOffsets } from '../../records/values/periods.js';
+import { findTimeZoneOffsets } from '../../records/values/zone-offsets.js';
 import { parseColumnMapping } from './column-mapping.js';
 import { ColumnRegistry, type FileReadContext } from './columns.js';
 import { openContent, type ContentOptions } from './content.js';

@@ -1,5 +1,5 @@
 import { BadInputError } from '../../base/errors.js';
-import { findTimeZoneOffsets } from '../../records/values/periods.js';
+import { findTimeZoneOffsets } from '../../records/values/zone-offsets.js';
 import { parseColumnMapping } from './column-mapping.js';
 import { nullMarkerSeparator } from './null-markers.js';
 import { readChoices, type ReadChoice, type FileReadOptions } from './row-file.js';

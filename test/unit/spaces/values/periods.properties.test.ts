@@ -2,11 +2,8 @@ import * as fc from 'fast-check';
 import { assertEnumType } from 'graphql';
 import { expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../../src/graphql/build-schema.js';
-import {
-  computePeriodNumber,
-  formatPeriod,
-  findTimeZoneOffsets,
-} from '../../../../src/records/values/periods.js';
+import { computePeriodNumber, formatPeriod } from '../../../../src/records/values/periods.js';
+import { findTimeZoneOffsets } from '../../../../src/records/values/zone-offsets.js';
 import { findPeriodRange, formatPeriodIndex, toPeriodIndex } from '../../../../web/console/state/periods.js';
 import { namePeriod } from '../../../support/calendar.js';
 import { fieldsOf } from '../../../support/existing-spaces.js';
