@@ -5,9 +5,8 @@ const topicsByOwner = new WeakMap<object, Set<string>>();
  * owner, so reloaded code warns again. A topic must not contain a client's input, or the record would have no limit.
  */
 export function claimFirstOccurrence(owner: object, topic: string): boolean {
-  const topics = topicsByOwner.get(owner) ?? new Set();
+  const topics = topicsByOwner.getOrInsertComputed(owner, () => new Set());
   if (topics.has(topic)) return false;
   topics.add(topic);
-  topicsByOwner.set(owner, topics);
   return true;
 }

@@ -73,8 +73,7 @@ export function createComputedFieldResolver(
     const args = parseOperationArguments(operation.args, givenArgs);
     checkFilterArguments(operation, args, info);
     const { indexByRow, result } = findOrOpenBatch(args, requestContext);
-    const index = indexByRow.get(row) ?? indexByRow.size;
-    indexByRow.set(row, index);
+    const index = indexByRow.getOrInsertComputed(row, () => indexByRow.size);
 
     const { values, plainRows } = await result;
     return parseOperationResult(operation.returns, values[index], { path, plainRows });

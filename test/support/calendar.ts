@@ -15,10 +15,10 @@ function readClock(time: number, timeZone: string): string {
     minute: '2-digit',
     second: '2-digit',
   } as const;
-  const format =
-    formats.get(timeZone) ??
-    new Intl.DateTimeFormat('sv-SE', { ...options, timeZone, timeZoneName: 'longOffset' });
-  formats.set(timeZone, format);
+  const format = formats.getOrInsertComputed(
+    timeZone,
+    () => new Intl.DateTimeFormat('sv-SE', { ...options, timeZone, timeZoneName: 'longOffset' }),
+  );
   const [date, clock, zone = ''] = format.format(time).split(' ');
   return `${date}T${clock}${zone.slice('GMT'.length).replace('−', '-') || '+00:00'}`;
 }

@@ -66,9 +66,7 @@ export class DirectConnections {
   #shared(user: string, name: string): TarantoolNode {
     const { nodes, users } = this.#definition;
     const key = [user, users.get(user), name, nodes.find((node) => node.name === name)?.port].join();
-    const connection = this.#connections.get(key) ?? this.#connect(user, name);
-    this.#connections.set(key, connection);
-    return connection;
+    return this.#connections.getOrInsertComputed(key, () => this.#connect(user, name));
   }
 
   #connect(user: string, name: string): TarantoolNode {

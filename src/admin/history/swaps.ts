@@ -11,9 +11,7 @@ export function findSwaps(reversals: readonly Reversal[]): readonly (readonly Re
   const reversalsByValue = new Map<string, Reversal[]>();
   for (const [reversal, values] of valuesByReversal) {
     for (const value of values) {
-      const sharers = reversalsByValue.get(value) ?? [];
-      sharers.push(reversal);
-      reversalsByValue.set(value, sharers);
+      reversalsByValue.getOrInsertComputed(value, () => []).push(reversal);
     }
   }
 
@@ -37,11 +35,10 @@ function createValueLister(): (reversal: Reversal) => readonly string[] {
   // With a collation, only the strings of the same builder can be compared.
   const buildersBySpace = new Map<Space, readonly ReturnType<typeof createRowKeyBuilder>[]>();
   return ({ space, wanted, last }) => {
-    const builders = buildersBySpace.get(space) ?? [
+    const builders = buildersBySpace.getOrInsertComputed(space, () => [
       ...listSpaceUniqueKeys(space).map(createRowKeyBuilder),
       ...space.conditionalKeys.map(createConditionalKeyBuilder),
-    ];
-    buildersBySpace.set(space, builders);
+    ]);
     const rows = [last.row, wanted].filter((row) => row !== null);
     const versions = rows.map((row) => space.fields.map((field) => readValidValue(row, field) ?? null));
     return builders.flatMap((buildKey, index) => {

@@ -73,9 +73,7 @@ function refuseOrphans(reversals: readonly Reversal[], refused: Map<Reversal, st
   const childrenByParent = new Map<string, Reversal[]>();
   for (const child of reversals) {
     for (const parent of listReferencedRows(child.space, child.wanted)) {
-      const children = childrenByParent.get(parent) ?? [];
-      children.push(child);
-      childrenByParent.set(parent, children);
+      childrenByParent.getOrInsertComputed(parent, () => []).push(child);
     }
   }
 

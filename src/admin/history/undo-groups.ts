@@ -31,9 +31,7 @@ export function groupReversals(
   const groups = new Map<string, Reversal[]>();
   for (const reversal of reversals) {
     const root = findRoot(reversal.first.transaction);
-    const group = groups.get(root) ?? [];
-    group.push(reversal);
-    groups.set(root, group);
+    groups.getOrInsertComputed(root, () => []).push(reversal);
   }
   return [...groups.values()];
 }

@@ -165,9 +165,7 @@ function groupByRowId(
 ): ReadonlyMap<string, readonly VisiblePastChange[]> {
   const groups = new Map<string, VisiblePastChange[]>();
   for (const change of changes) {
-    const group = groups.get(change.id) ?? [];
-    group.push(change);
-    groups.set(change.id, group);
+    groups.getOrInsertComputed(change.id, () => []).push(change);
   }
   return groups;
 }

@@ -91,8 +91,11 @@ export class UndoScope {
   #findOrAddUnit(selected: SelectedRow, change: VisiblePastChange): Unit {
     const { space, id } = selected.row;
     const name = this.isPartial ? `${change.transaction} ${space.name} ${id}` : change.transaction;
-    const unit = this.#units.get(name) ?? { rows: new Set(), older: [], isExcluded: false };
-    this.#units.set(name, unit);
+    const unit = this.#units.getOrInsertComputed(name, () => ({
+      rows: new Set(),
+      older: [],
+      isExcluded: false,
+    }));
     unit.rows.add(selected);
     selected.units.set(change, unit);
     return unit;

@@ -45,12 +45,15 @@ export class FolderQuestions {
     if (question === undefined) return;
 
     const questionKey = JSON.stringify(question);
-    const questionsOfTable = this.#questionsByTable.get(tableName) ?? new Map<string, Question>();
-    this.#questionsByTable.set(tableName, questionsOfTable.set(questionKey, question));
+    this.#questionsByTable.getOrInsertComputed(tableName, () => new Map()).set(questionKey, question);
 
     const key = optionsForOneFile.includes(question.option) ? tableName + questionKey : questionKey;
-    const asked = this.#asked.get(key) ?? { question, problem, table, places: new Set() };
-    this.#asked.set(key, asked);
+    const asked = this.#asked.getOrInsertComputed(key, () => ({
+      question,
+      problem,
+      table,
+      places: new Set(),
+    }));
     asked.places.add(column === null ? tableName : `${column} of ${tableName}`);
   }
 

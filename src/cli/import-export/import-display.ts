@@ -40,8 +40,7 @@ export class ImportDisplay {
   }
 
   #printUnlessSummed(path: string, problem: ImportProblem): void {
-    const tally = this.#talliesByPath.get(path) ?? new ProblemTally();
-    this.#talliesByPath.set(path, tally);
+    const tally = this.#talliesByPath.getOrInsertComputed(path, () => new ProblemTally());
     if (this.#listsAllProblems || tally.add(problem)) this.terminal.say(renderProblem(path, problem));
   }
 

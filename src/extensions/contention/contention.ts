@@ -33,9 +33,10 @@ export class Contention {
   }
 
   joinShift(space: string): Seat {
-    const shifts =
-      this.#shiftsBySpace.get(space) ?? new Shifts(this.#shiftKeeper, { gateway: this.gatewayId, space });
-    this.#shiftsBySpace.set(space, shifts);
+    const shifts = this.#shiftsBySpace.getOrInsertComputed(
+      space,
+      () => new Shifts(this.#shiftKeeper, { gateway: this.gatewayId, space }),
+    );
     return shifts.join();
   }
 

@@ -27,8 +27,7 @@ export class RecentClaims {
   }
 
   add(operation: string, claims: Claims): void {
-    const byRead = this.#claims.get(operation) ?? new Map<string, RecentClaim>();
-    this.#claims.set(operation, byRead);
+    const byRead = this.#claims.getOrInsertComputed(operation, () => new Map<string, RecentClaim>());
     for (const [key, claim] of claims) {
       // A refused call changes nothing, but the next call probably does.
       if (!isExclusive(claim)) continue;

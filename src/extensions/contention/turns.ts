@@ -121,8 +121,7 @@ export class TurnQueue {
   enqueue(turn: Turn, previous?: Turn): void {
     if (previous !== undefined) this.#remove(previous);
     for (const key of turn.claims.keys()) {
-      const queue = this.#queues.get(key) ?? createReadQueue();
-      this.#queues.set(key, queue);
+      const queue = this.#queues.getOrInsertComputed(key, () => createReadQueue());
       const position = queue.waiting.findLastIndex(({ ticket }) => ticket < turn.ticket) + 1;
       queue.waiting.splice(position, 0, turn);
     }

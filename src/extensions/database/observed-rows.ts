@@ -60,8 +60,8 @@ function createProperty(name: string, position: number, read: Property['read']):
       const isSealed = Object.getOwnPropertyDescriptor(this, name)?.configurable === false;
       if (!isSealed) return overwrite.call(this, value);
 
-      const values = valuesOfSealedRows.get(this) ?? new Map<string, unknown>();
-      valuesOfSealedRows.set(this, values.set(name, value));
+      const values = valuesOfSealedRows.getOrInsertComputed(this, () => new Map());
+      values.set(name, value);
     },
   };
 }

@@ -33,8 +33,7 @@ export class SiblingLabels {
 
   /** Resolves to undefined if no row of the file has this value. */
   async findId(field: SpaceField, value: StoredValue): Promise<StoredValue | undefined> {
-    const finder = this.#finders.get(field) ?? this.#indexField(field);
-    this.#finders.set(field, finder);
+    const finder = this.#finders.getOrInsertComputed(field, () => this.#indexField(field));
     return (await finder)(value);
   }
 

@@ -97,8 +97,7 @@ export class PlannedChanges {
   add(row: FileRow, target: UpdateTarget): readonly SpaceField[] {
     const fields = listFieldsChangedByRow(this.#plan, row, target);
     const key = fields.map(({ index }) => index).join();
-    const listIndex = this.#listIndexes.get(key) ?? this.#fieldLists.push(fields) - 1;
-    this.#listIndexes.set(key, listIndex);
+    const listIndex = this.#listIndexes.getOrInsertComputed(key, () => this.#fieldLists.push(fields) - 1);
     this.#byLine[row.line] = listIndex;
 
     const replacements = fields.map((field) => [readVisibleValue(target, field), row.values[field.index]]);

@@ -154,11 +154,10 @@ function buildPaddedKeySearches(
       otherKeyFields.map((field) => [field.name, { eq: plan.getValueOrFallback(row, field) }]),
     );
     const filterJson = JSON.stringify(filter);
-    const search = searchesByFilter.get(filterJson) ?? {
+    const search = searchesByFilter.getOrInsertComputed(filterJson, () => ({
       filter,
       rowsByPaddedValue: new Map<string, FileRow>(),
-    };
-    searchesByFilter.set(filterJson, search);
+    }));
 
     for (let zeros = 1; zeros <= maxLostZeros; zeros++)
       search.rowsByPaddedValue.set('0'.repeat(zeros) + digits, row);

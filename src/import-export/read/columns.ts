@@ -110,9 +110,7 @@ export class ColumnRegistry {
   }
 
   #getUnits(header: string): ColumnUnits {
-    const units = this.#unitsByHeader.get(header) ?? new ColumnUnits(this.#settings);
-    this.#unitsByHeader.set(header, units);
-    return units;
+    return this.#unitsByHeader.getOrInsertComputed(header, () => new ColumnUnits(this.#settings));
   }
 
   /** A string field accepts a cell such as `#N/A`, which is rarely meant as a string. */

@@ -22,9 +22,7 @@ type Digest = (text: string) => string;
 function createDigest(): Digest {
   const digests = new Map<string, string>();
   return (text) => {
-    const digest = digests.get(text) ?? hash('sha1', text);
-    digests.set(text, digest);
-    return digest;
+    return digests.getOrInsertComputed(text, () => hash('sha1', text));
   };
 }
 
@@ -62,9 +60,7 @@ const encodedSpaces = new WeakMap<object, string>();
 
 function encodeSpace(space: unknown, digest: Digest): string {
   const entry = typeof space === 'object' && space !== null ? space : {};
-  const encoded = encodedSpaces.get(entry) ?? encode(clearUnhashedKeys(entry), digest);
-  encodedSpaces.set(entry, encoded);
-  return encoded;
+  return encodedSpaces.getOrInsertComputed(entry, () => encode(clearUnhashedKeys(entry), digest));
 }
 
 /** Clears the keys that must not affect the hash: seed `rows` matter only to a new space, and `label` only to web pages. */

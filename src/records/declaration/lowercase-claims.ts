@@ -14,8 +14,7 @@ export function groupFieldsByClaim(spaces: readonly Space[]): ReadonlyMap<string
   const fieldsByClaim = new Map<string, Set<SpaceField>>();
   for (const { claim, space, fieldName } of spaces.flatMap((each) => listClaimComparisons(each, spaces))) {
     const field = space.fields.find(({ name }) => name === fieldName);
-    if (field !== undefined)
-      fieldsByClaim.set(claim, (fieldsByClaim.get(claim) ?? new Set<SpaceField>()).add(field));
+    if (field !== undefined) fieldsByClaim.getOrInsertComputed(claim, () => new Set()).add(field);
   }
   return fieldsByClaim;
 }

@@ -22,9 +22,8 @@ export class OperandSources {
   }
 
   addRows(space: Space, rows: readonly Row[]): void {
-    const known = this.#rowsBySpace.get(space) ?? [];
+    const known = this.#rowsBySpace.getOrInsertComputed(space, () => []);
     known.push(...rows.slice(0, maxListItems - known.length));
-    this.#rowsBySpace.set(space, known);
   }
 
   listValues(source: OperandSource): readonly string[] {
@@ -71,9 +70,7 @@ function collectArgumentValues(args: object): ReadonlyMap<string, readonly strin
   const queue: { path: string; value: unknown }[] = [{ path: '', value: args }];
   for (const { path, value } of queue) {
     if (isOperand(value)) {
-      const values = byPath.get(path) ?? [];
-      values.push(String(value));
-      byPath.set(path, values);
+      byPath.getOrInsertComputed(path, () => []).push(String(value));
     } else if (queue.length >= maxVisitedValues || ArrayBuffer.isView(value)) {
       continue;
     } else if (Array.isArray(value)) {

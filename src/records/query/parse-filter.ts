@@ -280,9 +280,8 @@ function mergeBranches(
   const branches = new Map<string, { others: Record<string, FieldConditions>; values: StoredValue[] }>();
   for (const { [fieldName]: conditions, ...others } of filters) {
     const branchKey = JSON.stringify(others);
-    const branch = branches.get(branchKey) ?? { others, values: [] };
+    const branch = branches.getOrInsertComputed(branchKey, () => ({ others, values: [] }));
     branch.values.push(toStored(conditions?.['eq']));
-    branches.set(branchKey, branch);
   }
   return Array.from(branches.values(), ({ others, values }) =>
     intersectFilters([others, { [fieldName]: { in: values } }]),

@@ -38,8 +38,7 @@ const isSmall = ({ type }: SpaceField): boolean => type === 'boolean' || isInteg
 
 /** Returns the same array for equal lists of fields. Reads are batched together only if their `fields` are the same array. */
 function shareList(space: Space, fields: readonly SpaceField[]): readonly SpaceField[] {
-  const lists = sharedLists.get(space) ?? new Map<string, readonly SpaceField[]>();
-  sharedLists.set(space, lists);
+  const lists = sharedLists.getOrInsertComputed(space, () => new Map<string, readonly SpaceField[]>());
 
   const key = fields.map(({ index }) => index).join();
   const shared = lists.get(key);

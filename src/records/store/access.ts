@@ -138,9 +138,7 @@ export class Access implements Viewpoint {
     const rule = space.rules.get(path);
     if (rule === undefined) return everyRow;
 
-    const filter = this.#filtersByRulePath.get(path) ?? this.#buildFilter(rule, space);
-    this.#filtersByRulePath.set(path, filter);
-    return filter;
+    return this.#filtersByRulePath.getOrInsertComputed(path, () => this.#buildFilter(rule, space));
   }
 
   /** Returns the filter for a rule that is composed of declared rules. */
@@ -156,20 +154,14 @@ export class Access implements Viewpoint {
 
   /** Returns the filter of the rows that the caller can see. */
   getReadFilter(space: Space): RowFilter {
-    const known = this.#readFilters.get(space);
-    if (known !== undefined) return known;
-    const filter = this.getRuleFilter(space, findRulePath(space, 'read'));
-    this.#readFilters.set(space, filter);
-    return filter;
+    return this.#readFilters.getOrInsertComputed(space, () =>
+      this.getRuleFilter(space, findRulePath(space, 'read')),
+    );
   }
 
   /** Returns the mask that hides fields of a space from the caller. */
   getFieldMask(space: Space): FieldMask {
-    const known = this.#masks.get(space);
-    if (known !== undefined) return known;
-    const mask = new FieldMask(space, this);
-    this.#masks.set(space, mask);
-    return mask;
+    return this.#masks.getOrInsertComputed(space, () => new FieldMask(space, this));
   }
 
   /** Returns the stamp of the read rules of a space, for the cursors of its changes. */
@@ -214,23 +206,20 @@ export class Access implements Viewpoint {
 
   /** Returns the order in which values that are hidden from the caller count as null. Throws like `maskField`. */
   maskOrder(space: Space, order: Order): Order {
-    const masked =
-      this.#maskedOrders.get(order) ?? replaceOrderFields(order, (field) => this.maskField(space, field));
-    this.#maskedOrders.set(order, masked);
-    return masked;
+    return this.#maskedOrders.getOrInsertComputed(order, () =>
+      replaceOrderFields(order, (field) => this.maskField(space, field)),
+    );
   }
 
   #maskGrouping(space: Space, grouping: RowGrouping): RowGrouping {
     const mask = (field: SpaceField) => this.maskField(space, field);
-    const masked = this.#maskedGroupings.get(grouping) ?? {
+    return this.#maskedGroupings.getOrInsertComputed(grouping, () => ({
       ...grouping,
       by: grouping.by.map((key) => ({ ...key, field: mask(key.field) })),
       sum: grouping.sum.map(mask),
       min: grouping.min.map(mask),
       max: grouping.max.map(mask),
-    };
-    this.#maskedGroupings.set(grouping, masked);
-    return masked;
+    }));
   }
 
   maskField(space: Space, field: SpaceField): SpaceField {
@@ -241,11 +230,10 @@ export class Access implements Viewpoint {
   }
 
   #getRestriction(space: Space): ReadRestriction {
-    const known = this.#restrictions.get(space);
-    if (known !== undefined) return known;
-    const restriction = { rule: this.getReadFilter(space), dependencies: this.listRuleDependencies(space) };
-    this.#restrictions.set(space, restriction);
-    return restriction;
+    return this.#restrictions.getOrInsertComputed(space, () => ({
+      rule: this.getReadFilter(space),
+      dependencies: this.listRuleDependencies(space),
+    }));
   }
 
   #restrictOwnFilter(read: Read): Read {
@@ -261,8 +249,9 @@ export class Access implements Viewpoint {
     if (field.readRule !== null) this.assertVisible(read.space, [field]);
     if (requested === everyRow) return read;
 
-    const sharedFilter = this.#sharedFilters.get(requested) ?? this.#restrictFilter(read.space, requested);
-    this.#sharedFilters.set(requested, sharedFilter);
+    const sharedFilter = this.#sharedFilters.getOrInsertComputed(requested, () =>
+      this.#restrictFilter(read.space, requested),
+    );
     if (sharedFilter === requested) return read;
     const filter = withEqualCondition(sharedFilter, field, id);
     return { ...read, filter, parent: { field, id, sharedFilter, filter } };
@@ -421,15 +410,14 @@ export class Access implements Viewpoint {
   }
 
   #getDeclaredCases(space: Space): readonly UpdateCase<RowFilter>[] {
-    if (space.updateCases === null) return [];
-    const known = this.#updateCases.get(space);
-    if (known !== undefined) return known;
-    const cases = space.updateCases.map(({ before, after }) => ({
-      before: this.#buildFilter(before, space),
-      after: this.#buildFilter(after, space),
-    }));
-    this.#updateCases.set(space, cases);
-    return cases;
+    const { updateCases } = space;
+    if (updateCases === null) return [];
+    return this.#updateCases.getOrInsertComputed(space, () =>
+      updateCases.map(({ before, after }) => ({
+        before: this.#buildFilter(before, space),
+        after: this.#buildFilter(after, space),
+      })),
+    );
   }
 
   /** Returns the step with presets in the omitted fields of its new row. `given` keeps the original values. */

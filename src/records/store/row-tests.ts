@@ -147,14 +147,9 @@ const compiledFilters = new WeakMap<RowFilter, CompiledFilter>();
  * space.
  */
 export function compileFilter(space: Space, filter: RowFilter): CompiledFilter {
-  const known = compiledFilters.get(filter);
-  if (known !== undefined) return known;
-
-  const compiled = {
+  return compiledFilters.getOrInsertComputed(filter, () => ({
     matches: createRowMatcher(space, filter),
     relations: listRelationFilters(filter),
     collated: findCollatedConditions(space, filter),
-  };
-  compiledFilters.set(filter, compiled);
-  return compiled;
+  }));
 }

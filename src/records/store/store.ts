@@ -66,9 +66,7 @@ export function createStores(
   // All requests with the same token have the same `StoreCaller` object, so its filters are built once.
   const accessByCaller = new WeakMap<StoreCaller, Access>();
   const getAccess = (caller: StoreCaller): Access => {
-    const access = accessByCaller.get(caller) ?? new Access(cluster, caller);
-    accessByCaller.set(caller, access);
-    return access;
+    return accessByCaller.getOrInsertComputed(caller, () => new Access(cluster, caller));
   };
 
   const needsAccess = cluster.spaces.some(dependsOnClaims);

@@ -34,8 +34,6 @@ export function createTextJudge({ home, clock, isSelectOnly = false }: TextJudge
 
   const testers = new Map<Space, TextTester>();
   return (space) => {
-    const tester = testers.get(space) ?? createTester(space);
-    testers.set(space, tester);
-    return tester;
+    return testers.getOrInsertComputed(space, () => createTester(space));
   };
 }

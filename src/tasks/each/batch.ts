@@ -160,9 +160,7 @@ export function groupByShard(
       stepBuckets.find((known) => known !== null) ??
       findBucketForRead(createReadOfRow(space, entry.row), bucketCount);
     const shard = bucket === null ? null : map.findOwner(bucket);
-    const group = groups.get(shard) ?? [];
-    group.push(entry);
-    groups.set(shard, group);
+    groups.getOrInsertComputed(shard, () => []).push(entry);
   }
   return [...groups.values()];
 }

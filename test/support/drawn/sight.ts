@@ -107,13 +107,11 @@ export class Sight {
 
   /** Returns the visible rows, masked, and with their derived fields. */
   list(space: Space): readonly Row[] {
-    const known = this.#rowsBySpace.get(space.name);
-    if (known !== undefined) return known;
-    const rows = getRows(this.data, space)
-      .map((row) => this.show(space, row))
-      .filter((row) => row !== null);
-    this.#rowsBySpace.set(space.name, rows);
-    return rows;
+    return this.#rowsBySpace.getOrInsertComputed(space.name, () =>
+      getRows(this.data, space)
+        .map((row) => this.show(space, row))
+        .filter((row) => row !== null),
+    );
   }
 
   /** Like `list`, for one row. Null if the row is hidden. */

@@ -37,8 +37,7 @@ export async function openFileWithLabels(
       mustAskAboutIds = false;
 
       for (const target of file.labelTargets) {
-        const column = columns.get(target) ?? new LabelColumn(target, context);
-        columns.set(target, column);
+        const column = columns.getOrInsertComputed(target, () => new LabelColumn(target, context));
         rows = await column.resolve(rows);
       }
       yield rows;

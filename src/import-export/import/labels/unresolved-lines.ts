@@ -18,9 +18,7 @@ export class UnresolvedLines {
 
   /** Returns the lines of one label, to which the caller adds. */
   of(label: string): Set<number> {
-    const lines = this.#linesByLabel.get(label) ?? new Set();
-    this.#linesByLabel.set(label, lines);
-    return lines;
+    return this.#linesByLabel.getOrInsertComputed(label, () => new Set());
   }
 
   list(): LinesByLabel {

@@ -87,12 +87,7 @@ export class BatchReader {
     // scheduler, they hold up no other reads.
     const waitsOnNode = bookmark !== null || assurance === 'linearizable';
     const key = waitsOnNode ? `waiting ${targetKey}` : targetKey;
-    const known = this.#schedulers.get(key);
-    if (known !== undefined) return known;
-
-    const scheduler = new Scheduler(this.#scope, this.#sender);
-    this.#schedulers.set(key, scheduler);
-    return scheduler;
+    return this.#schedulers.getOrInsertComputed(key, () => new Scheduler(this.#scope, this.#sender));
   }
 }
 

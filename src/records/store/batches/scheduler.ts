@@ -113,8 +113,7 @@ export class Scheduler {
     const addToCall = (job: ReadJob): ShortCall => {
       let key = toReadModeKey(job.mode);
       if (!hasLeader) {
-        const number = operationNumbers.get(job.operation) ?? operationNumbers.size;
-        operationNumbers.set(job.operation, number);
+        const number = operationNumbers.getOrInsertComputed(job.operation, () => operationNumbers.size);
         key = `${number} ${key}`;
       }
       let call = calls.get(key);

@@ -128,11 +128,9 @@ export class ChangeLog {
       if (fillsReply) return cachedSegment;
     }
 
-    let reading = this.#readsInFlight.get(from);
-    if (reading === undefined) {
-      reading = this.#read({ from }).finally(() => this.#readsInFlight.delete(from));
-      this.#readsInFlight.set(from, reading);
-    }
+    const reading = this.#readsInFlight.getOrInsertComputed(from, () =>
+      this.#read({ from }).finally(() => this.#readsInFlight.delete(from)),
+    );
     const segment = await reading;
     if (segment.erasures === this.#erasures) this.#olderSegments.set(from, segment);
     return segment;

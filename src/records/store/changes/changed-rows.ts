@@ -41,9 +41,8 @@ export function listChangedRows(space: Space, changes: readonly RelatedChange[])
     if (version === null) continue;
     const id = readRowId(space, version);
     const key = toCanonicalIdKey(space, id);
-    const changedRow = rowsById.get(key) ?? { id, history: [] };
+    const changedRow = rowsById.getOrInsertComputed(key, () => ({ id, history: [] }));
     changedRow.history.push(previous, row);
-    rowsById.set(key, changedRow);
   }
   return [...rowsById.values()];
 }

@@ -68,9 +68,9 @@ export class CursorKeys {
       this.#key = await readCursorKey(home, space, { deadlineAt: clock.now() + feedTimeoutMs });
       this.#readAt = clock.now();
     };
-    const reading = this.#readsInFlight.get(space) ?? read().finally(() => this.#readsInFlight.delete(space));
-    this.#readsInFlight.set(space, reading);
-    return reading;
+    return this.#readsInFlight.getOrInsertComputed(space, () =>
+      read().finally(() => this.#readsInFlight.delete(space)),
+    );
   }
 }
 

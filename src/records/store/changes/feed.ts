@@ -120,9 +120,7 @@ export class ChangeFeed {
       return position;
     };
 
-    const reading = this.#unsentEndReads.get(space) ?? readSoon();
-    this.#unsentEndReads.set(space, reading);
-    return reading;
+    return this.#unsentEndReads.getOrInsertComputed(space, () => readSoon());
   }
 
   /**

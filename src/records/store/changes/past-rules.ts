@@ -144,9 +144,7 @@ export class PastRules {
   }
 
   #getOrCreateLifetimes(space: Space): IdLifetimes {
-    const lifetimes = this.#lifetimes.get(space) ?? new IdLifetimes(space, this.#findLogs(space));
-    this.#lifetimes.set(space, lifetimes);
-    return lifetimes;
+    return this.#lifetimes.getOrInsertComputed(space, () => new IdLifetimes(space, this.#findLogs(space)));
   }
 }
 

@@ -52,8 +52,7 @@ export function toRowChange(
   const variant = view.classify(entry);
   if (variant === null) return null;
 
-  const events = eventCache.get(entry) ?? new Map<string, RowChange>();
-  eventCache.set(entry, events);
+  const events = eventCache.getOrInsertComputed(entry, () => new Map<string, RowChange>());
   const key = variant + view.buildMaskKey(entry) + view.ruleStampKey;
   const cachedEvent = events.get(key);
   if (cachedEvent !== undefined && positions === undefined) return cachedEvent;

@@ -63,17 +63,16 @@ export class ShardedFeed {
 
   /** Returns the feed of one shard, which is created on first use. */
   getShardFeed(shard: Shard): ChangeFeed {
-    const existingFeed = this.#feeds.get(shard);
-    if (existingFeed !== undefined) return existingFeed;
-
-    const feed = new ChangeFeed({
-      replicaSet: shard.replicaSet,
-      clock: this.#clock,
-      isShard: true,
-      isReplaced: this.#isReplaced,
-    });
-    this.#feeds.set(shard, feed);
-    return feed;
+    return this.#feeds.getOrInsertComputed(
+      shard,
+      () =>
+        new ChangeFeed({
+          replicaSet: shard.replicaSet,
+          clock: this.#clock,
+          isShard: true,
+          isReplaced: this.#isReplaced,
+        }),
+    );
   }
 
   /** Subscribes to a shard once the gateway knows it. The generator throws CursorExpiredError if the shard stays unknown or is removed. */
@@ -107,11 +106,9 @@ export class ShardedFeed {
     const hasPositionsByShard = after !== null && !('number' in after);
     if (hasPositionsByShard) return after;
 
-    let reading = this.#endReads.get(space);
-    if (reading === undefined) {
-      reading = this.#readLogEnds(space).finally(() => this.#endReads.delete(space));
-      this.#endReads.set(space, reading);
-    }
+    const reading = this.#endReads.getOrInsertComputed(space, () =>
+      this.#readLogEnds(space).finally(() => this.#endReads.delete(space)),
+    );
     const ends = await reading;
     if (after === null) return ends;
 

@@ -53,9 +53,8 @@ export class Pacer {
 
   /** Queues a job. Returns a function that removes the job, unless it has started. */
   add(job: PacedJob): () => void {
-    const queue = this.#queuesByOwner.get(job.owner) ?? new Set();
+    const queue = this.#queuesByOwner.getOrInsertComputed(job.owner, () => new Set());
     const queued = { job, noteEndOfWait: noteWait('live') };
-    this.#queuesByOwner.set(job.owner, queue);
     queue.add(queued);
     if (!this.#isDraining) void this.#drainQueues();
 

@@ -227,15 +227,14 @@ export class ShardedReads {
    */
   #getReader(shard: Shard, space: Space): ShardReader {
     assertSameSharding(space, shard, this.#router.bucketCount);
-    const cached = this.#readers.get(shard);
-    if (cached !== undefined) return cached;
-
-    const reader = new ShardReader(shard.replicaSet, {
-      clock: this.#options.clock,
-      isSelectOnly: this.#options.isSelectOnly,
-      shardName: () => shard.name,
-    });
-    this.#readers.set(shard, reader);
-    return reader;
+    return this.#readers.getOrInsertComputed(
+      shard,
+      () =>
+        new ShardReader(shard.replicaSet, {
+          clock: this.#options.clock,
+          isSelectOnly: this.#options.isSelectOnly,
+          shardName: () => shard.name,
+        }),
+    );
   }
 }

@@ -25,8 +25,7 @@ export async function completeTaskStarts(
   async function complete(task: NewTask): Promise<NewTask> {
     if (task.start === undefined) return task;
     const { space } = task.start;
-    const read = readsBySpace.get(space) ?? readLogEnds(space, scope);
-    readsBySpace.set(space, read);
+    const read = readsBySpace.getOrInsertComputed(space, () => readLogEnds(space, scope));
     return { ...task, start: { space, positions: await read } };
   }
   return Promise.all(tasks.map(complete));

@@ -138,9 +138,9 @@ class RuleRewriter {
 
   async #approximateFilter(space: Space, filter: RowFilter, loadRows: LoadRows): Promise<Bounds> {
     const pendingEntries = listRelationFilters(filter).map(async (related) => {
-      const bounds =
-        this.#boundsByRelation.get(related) ?? this.#approximateRelation(space, related, loadRows);
-      this.#boundsByRelation.set(related, bounds);
+      const bounds = this.#boundsByRelation.getOrInsertComputed(related, () =>
+        this.#approximateRelation(space, related, loadRows),
+      );
       return [related, await bounds] as const;
     });
     const relationBounds = new Map(await Promise.all(pendingEntries));

@@ -43,8 +43,7 @@ export class KnownValues {
     const wantedCode = this.#encode(wanted, field);
     if (wantedCode === unknownCode) return indexes;
 
-    const codes = this.#codesByField.get(field) ?? [];
-    this.#codesByField.set(field, codes);
+    const codes = this.#codesByField.getOrInsertComputed(field, () => []);
     return indexes.filter((index) => {
       codes[index] ??= this.#encode(findKnownValue(this.#getStep(index), field), field);
       return codes[index] === wantedCode || codes[index] === unknownCode;
@@ -58,9 +57,7 @@ export class KnownValues {
     const key = field.collation === null ? exactKey : this.#unifySpelling(exactKey);
     if (key === null) return unknownCode;
 
-    const code = this.#codesByKey.get(key) ?? this.#codesByKey.size + 1;
-    this.#codesByKey.set(key, code);
-    return code;
+    return this.#codesByKey.getOrInsertComputed(key, () => this.#codesByKey.size + 1);
   }
 }
 

@@ -86,9 +86,8 @@ export class PendingSteps {
     const { space } = this.at(index);
     const { byRow, withUnknownRows } = this.#openSpace(space);
     const key = toCanonicalIdKey(space, id);
-    const indexes = byRow.get(key) ?? [];
+    const indexes = byRow.getOrInsertComputed(key, () => []);
     indexes.push(index);
-    byRow.set(key, indexes);
     this.#stepsOfSameRow.set(index, indexes);
     withUnknownRows.delete(index);
   }
@@ -225,15 +224,13 @@ export class PendingSteps {
 
   #openSpace(space: Space): SpaceSteps {
     const name = getPresentName(space);
-    const ofSpace = this.#bySpace.get(name) ?? {
+    return this.#bySpace.getOrInsertComputed(name, () => ({
       direct: [],
       byRow: new Map(),
       withUnknownRows: new Set(),
       firstCascade: Infinity,
       firstChanges: [],
-    };
-    this.#bySpace.set(name, ofSpace);
-    return ofSpace;
+    }));
   }
 }
 

@@ -166,9 +166,7 @@ export class StoreTransaction {
 
   /** Resolves to the id of the row that a step adds or upserts. Null if the leader completes a key of several fields. */
   resolveId(index: number): Promise<Id> {
-    const id = this.#ids.get(index) ?? this.#findOrDrawId(index);
-    this.#ids.set(index, id);
-    return id;
+    return this.#ids.getOrInsertComputed(index, () => this.#findOrDrawId(index));
   }
 
   async #findOrDrawId(index: number): Promise<Id> {

@@ -100,16 +100,16 @@ export class Journal {
     { space, field, value }: { space: Space; field: SpaceField; value: StoredValue },
     offset: number,
   ): readonly Row[] {
-    const index = this.#indexes.get(field) ?? { changesByCode: new Map<string | null, Change[]>(), end: 0 };
-    this.#indexes.set(field, index);
+    const index = this.#indexes.getOrInsertComputed(field, () => ({
+      changesByCode: new Map<string | null, Change[]>(),
+      end: 0,
+    }));
 
     for (const change of this.listSince(index.end)) {
       const { previous } = change.entry;
       if (change.space !== space || previous === null) continue;
       const code = toValueCode(field, readJoinValue(previous, field));
-      const changes = index.changesByCode.get(code) ?? [];
-      changes.push(change);
-      index.changesByCode.set(code, changes);
+      index.changesByCode.getOrInsertComputed(code, () => []).push(change);
     }
     index.end = this.end;
 

@@ -87,9 +87,7 @@ export class Probes {
   /** Finds the rows that are linked to a row which has `value` at the start of the path. Never rejects. */
   find(target: ProbeTarget, value: StoredValue): Promise<ProbeResult> {
     const key = `${target.key} ${value}`;
-    const result = this.#results.get(key) ?? this.#followPath(target, value).catch(toWideReason);
-    this.#results.set(key, result);
-    return result;
+    return this.#results.getOrInsertComputed(key, () => this.#followPath(target, value).catch(toWideReason));
   }
 
   async #followPath({ path, fields }: ProbeTarget, value: StoredValue): Promise<ProbeResult> {

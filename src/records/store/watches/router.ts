@@ -124,9 +124,7 @@ class TestLevel {
     for (const row of rows) {
       this.#index.forEachCandidate(row, changedFields, (node) => {
         if (!node.matches(row)) return;
-        const matchingRows = rowsByNode.get(node) ?? [];
-        matchingRows.push(row);
-        rowsByNode.set(node, matchingRows);
+        rowsByNode.getOrInsertComputed(node, () => []).push(row);
       });
     }
     return rowsByNode;
@@ -167,8 +165,7 @@ function addToNode(node: TestNode, steps: readonly LinkedStep[], receiver: Impac
   }
 
   const { key } = step.target;
-  const branch = branches.get(key) ?? { target: step.target, level: new TestLevel() };
-  branches.set(key, branch);
+  const branch = branches.getOrInsertComputed(key, () => ({ target: step.target, level: new TestLevel() }));
   const removeFromLevel = branch.level.add(step, following, receiver);
   return () => {
     removeFromLevel();
@@ -182,8 +179,7 @@ export class Router {
 
   /** Returns the function that removes the watch, which may be called only once. */
   add({ space, patterns, onlyFields, span }: Watch, receiver: ImpactReceiver): () => void {
-    const level = this.#levels.get(space) ?? new TestLevel();
-    this.#levels.set(space, level);
+    const level = this.#levels.getOrInsertComputed(space, () => new TestLevel());
     const removers = patterns.map((pattern) => {
       const tested = { space, filter: pattern.filter, onlyFields, span };
       return level.add({ tested, locator: pattern.locator }, planLinkedSteps(pattern), receiver);
@@ -200,9 +196,9 @@ export class Router {
       const matches = this.#levels.get(change.space)?.match(change.rows, change.changedFields) ?? [];
       for (const [node, rows] of matches) {
         const { locator } = node;
-        const impacts = impactsByNode.get(node) ?? [];
-        impacts.push({ change, located: locator && { locator, rows, isChangedRow: true }, wideReason: null });
-        impactsByNode.set(node, impacts);
+        impactsByNode
+          .getOrInsertComputed(node, () => [])
+          .push({ change, located: locator && { locator, rows, isChangedRow: true }, wideReason: null });
       }
     }
     await Promise.all([...impactsByNode].flatMap(([node, impacts]) => passNode(node, impacts, prober)));
@@ -253,9 +249,7 @@ function groupByJoinValue(impacts: readonly Impact[], field: SpaceField): Readon
   const groups = new Map<StoredValue, Impact[]>();
   for (const impact of impacts) {
     for (const value of listJoinValues(impact.change.rows, field)) {
-      const group = groups.get(value) ?? [];
-      group.push(impact);
-      groups.set(value, group);
+      groups.getOrInsertComputed(value, () => []).push(impact);
     }
   }
   return groups;

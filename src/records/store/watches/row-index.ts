@@ -28,11 +28,8 @@ export function findCandidateRows(rows: readonly Row[], space: Space, filter: Ro
 }
 
 function getIndex(rows: readonly Row[], field: SpaceField): RowsByCode {
-  const indexesByField = indexes.get(rows) ?? new Map<SpaceField, RowsByCode>();
-  indexes.set(rows, indexesByField);
-  const index =
-    indexesByField.get(field) ??
-    Map.groupBy(rows, (row) => toValueCode(field, Row.readOrDefault(row, field)));
-  indexesByField.set(field, index);
-  return index;
+  const indexesByField = indexes.getOrInsertComputed(rows, () => new Map<SpaceField, RowsByCode>());
+  return indexesByField.getOrInsertComputed(field, () =>
+    Map.groupBy(rows, (row) => toValueCode(field, Row.readOrDefault(row, field))),
+  );
 }

@@ -44,11 +44,12 @@ export class WatchIndex<T> {
       ({ equalityFields, suffixScheme, keys }) => {
         const fieldNames = equalityFields.map((field) => field.name);
         const tableId = [fieldNames, suffixScheme.id, onlyFields].join(';');
-        let table = this.#tables.get(tableId);
-        if (table === undefined) {
-          table = { equalityFields, suffixScheme, onlyFields, itemsByKey: new Map() };
-          this.#tables.set(tableId, table);
-        }
+        const table = this.#tables.getOrInsertComputed(tableId, () => ({
+          equalityFields,
+          suffixScheme,
+          onlyFields,
+          itemsByKey: new Map(),
+        }));
 
         for (const key of keys) addToTable(table, key, item);
         return keys.map((key) => ({ tableId, key }));
@@ -82,9 +83,7 @@ export class WatchIndex<T> {
 }
 
 function addToTable<T>({ itemsByKey }: KeyTable<T>, key: string, item: T): void {
-  const items = itemsByKey.get(key) ?? new Set<T>();
-  items.add(item);
-  itemsByKey.set(key, items);
+  itemsByKey.getOrInsertComputed(key, () => new Set<T>()).add(item);
 }
 
 function dependsOnChange(

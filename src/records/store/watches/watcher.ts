@@ -60,14 +60,15 @@ export class Watcher {
 
   /** Adds a listener for the changes of a space. The first listener starts the reading of its logs. */
   follow(space: Space, listener: SpaceListener): FollowedSpace {
-    const followedSpace =
-      this.#followedSpaces.get(space) ??
-      new FollowedSpace(space, {
-        attachSources: this.#environment.attachSources,
-        onChange: (arrival) => this.#addChange(arrival),
-        onGap: () => this.journal.markIncomplete(),
-      });
-    this.#followedSpaces.set(space, followedSpace);
+    const followedSpace = this.#followedSpaces.getOrInsertComputed(
+      space,
+      () =>
+        new FollowedSpace(space, {
+          attachSources: this.#environment.attachSources,
+          onChange: (arrival) => this.#addChange(arrival),
+          onGap: () => this.journal.markIncomplete(),
+        }),
+    );
     followedSpace.listeners.add(listener);
     return followedSpace;
   }
