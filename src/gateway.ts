@@ -25,8 +25,7 @@ import type { Configuration } from './config/configuration.js';
 import { warnOfPermissionSettings } from './config/permission-settings.js';
 import { readProjectName } from './config/project-name.js';
 import { resolveTracesUrl } from './config/settings.js';
-import { DisposeStack } from './base/dispose-stack.js';
-import { getErrorMessage, OperatorError } from './base/errors.js';
+import { getErrorMessage, listFailures, OperatorError } from './base/errors.js';
 import { mergeRepeatedWarnings } from './base/repeated-warnings.js';
 import { errorCodes } from './graphql/errors/error-codes.js';
 import type { LocalNodeControl } from './http/local-nodes.js';
@@ -214,7 +213,8 @@ export async function createGateway(
     log: logger,
     reload: reloadGatewayOnly,
   });
-  const cleanups = new DisposeStack();
+  const cleanups = new AsyncDisposableStack();
+  let stopped: Promise<void> | undefined;
 
   function describeServedCode(): Omit<GatewayCode, 'hosts'> {
     if (!followsReleases) return { code: codeDigest };
@@ -239,19 +239,19 @@ export async function createGateway(
   }
 
   function watchForChanges(): void {
-    cleanups.push(() => configWatcher.stop());
+    cleanups.defer(() => configWatcher.stop());
     if (!hasConfigFile) return;
     configWatcher.start();
 
     if (!followsReleases) return;
     const stopFollowing = followReleases(shards, releaseFollower);
-    cleanups.push(stopFollowing);
+    cleanups.defer(stopFollowing);
   }
 
   async function serveMetrics(registry: Metrics, address: Address): Promise<void> {
     const { MetricsServer } = await import('./observability/metrics-server.js');
     const metricsServer = new MetricsServer(registry, address);
-    cleanups.push(() => metricsServer.stop());
+    cleanups.defer(() => metricsServer.stop());
     const { url } = await metricsServer.start();
     logger.info({ url }, `Metrics at ${url}`);
   }
@@ -261,24 +261,32 @@ export async function createGateway(
     for (const warning of mergeRepeatedWarnings(warnings, cluster.spaces)) logger.warn(warning);
 
     // Cleanups run in reverse order, so the server finishes its requests before the connections to the nodes close.
-    if (tracing !== null) cleanups.push(() => tracing.stop());
-    cleanups.push(() => shards.stop());
+    if (tracing !== null) cleanups.defer(() => tracing.stop());
+    cleanups.defer(() => shards.stop());
     shards.start();
     watchForChanges();
-    cleanups.push(logPauses(shards, { log: logger, isConcerned: () => isPausable(tasks.project) }));
-    cleanups.push(logRefusals(logger));
-    cleanups.push(() => tasks.stop());
+    cleanups.defer(logPauses(shards, { log: logger, isConcerned: () => isPausable(tasks.project) }));
+    cleanups.defer(logRefusals(logger));
+    cleanups.defer(() => tasks.stop());
     if (startsTasks) tasks.start();
-    cleanups.push(() => server.stop());
+    cleanups.defer(() => server.stop());
 
     try {
       const { metricsAddress } = settings;
       if (metrics !== null && metricsAddress !== null) await serveMetrics(metrics, metricsAddress);
       return await server.start();
     } catch (error) {
-      await cleanups.releaseAll();
+      await stop();
       throw error;
     }
+  }
+
+  /** Each call waits for the same cleanups, and rejects with their first failure. A second disposal of the stack would not wait. */
+  function stop(): Promise<void> {
+    stopped ??= cleanups.disposeAsync().catch((error: unknown) => {
+      throw listFailures(error)[0];
+    });
+    return stopped;
   }
 
   return {
@@ -292,7 +300,7 @@ export async function createGateway(
       refusedSave = reason === null ? null : { id: randomUUID(), reason };
     },
     start,
-    stop: () => cleanups.releaseAll(),
+    stop,
   };
 }
 

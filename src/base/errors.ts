@@ -21,6 +21,15 @@ export function getErrorMessage(error: unknown): string {
   }
 }
 
+/**
+ * Returns the failures that a thrown value stands for, in the order in which they occurred. If a disposal fails after another
+ * failure, JavaScript throws a SuppressedError, whose own message names neither of them.
+ */
+export function listFailures(error: unknown): readonly unknown[] {
+  if (!(error instanceof SuppressedError)) return [error];
+  return [...listFailures(error.suppressed), ...listFailures(error.error)];
+}
+
 /** Enough for the addresses of one host, and short enough for a line of the log. */
 const maxListedReasons = 3;
 

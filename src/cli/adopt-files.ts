@@ -2,7 +2,6 @@ import type { SpaceDraft } from '../admin/adopt/files/draft.js';
 import { describeCell, findFieldCandidate, hasLocalTimes } from '../admin/adopt/files/field-types.js';
 import { proposeFromFiles, type FilesProposal } from '../admin/adopt/files/proposal.js';
 import { renderSpaces } from '../admin/adopt/files/spaces-text.js';
-import { DisposeStack } from '../base/dispose-stack.js';
 import { BadInputError, OperatorError } from '../base/errors.js';
 import { formatQuantity } from '../base/quantities.js';
 import { quoteForShell } from '../base/shell-words.js';
@@ -59,7 +58,7 @@ async function proposeForFolder(
   args: CommandArguments,
   { signal, notices }: { signal: AbortSignal; notices: string[] },
 ): Promise<FilesProposal> {
-  const resources = new DisposeStack();
+  await using resources = new AsyncDisposableStack();
   try {
     const tables = await openFolder(folder, resources, (notice) => notices.push(notice));
     assertPrefixesExist(args, tables);
@@ -74,8 +73,6 @@ async function proposeForFolder(
   } catch (cause) {
     if (cause instanceof BadInputError) throw new OperatorError(cause.message, [], { cause });
     throw signal.aborted ? new OperatorError('Interrupted', [], { cause }) : cause;
-  } finally {
-    await resources.releaseAll();
   }
 }
 

@@ -1,4 +1,4 @@
-import { OperatorError } from '../base/errors.js';
+import { listFailures, OperatorError } from '../base/errors.js';
 import { explainOpenFileLimit } from '../base/open-files.js';
 import { watchNpm } from '../local/npm-parent.js';
 import { exitCodes } from './exit-codes.js';
@@ -18,7 +18,7 @@ const sameSignalMs = 500;
 
 /**
  * Runs a command and sets the exit code of the process: the code that the command returns, 0 if a shutdown has aborted it, or 1
- * after printing its error.
+ * after printing its error, and those of its cleanups.
  */
 export async function runCommand(command: (shutdown: Shutdown) => Promise<number>): Promise<void> {
   const { shutdown, stopListening } = listenForShutdown();
@@ -29,12 +29,11 @@ export async function runCommand(command: (shutdown: Shutdown) => Promise<number
   try {
     process.exitCode = await command(shutdown);
   } catch (error) {
-    if (shutdown.signal.aborted && isAbortError(error)) {
-      process.exitCode = exitCodes.success;
-    } else {
-      process.exitCode = exitCodes.failure;
-      process.stderr.write(`${describeError(error)}\n`);
-    }
+    const failures = listFailures(error).filter(
+      (failure) => !(shutdown.signal.aborted && isAbortError(failure)),
+    );
+    process.exitCode = failures.length === 0 ? exitCodes.success : exitCodes.failure;
+    for (const failure of failures) process.stderr.write(`${describeError(failure)}\n`);
   } finally {
     stopListening();
   }

@@ -1,7 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import type { ClusterConnection } from '../../admin/cluster-connection.js';
 import { createFileJobFactory, type FileJobFactory } from '../../admin/command-file-job.js';
-import { DisposeStack } from '../../base/dispose-stack.js';
 import { openFolder } from '../../import-export/folder/folder.js';
 import { Importer } from '../../import-export/import/import.js';
 import { assertNoLosses } from '../../import-export/import/lost-writes.js';
@@ -37,7 +36,7 @@ export function importFolder(folder: string, args: CommandArguments, signal: Abo
     const createJob = await createFileJobFactory(connection, signal);
     const folderImport = new FolderImport({ folder, args, connection, display, createJob });
 
-    const resources = new DisposeStack();
+    await using resources = new AsyncDisposableStack();
     try {
       const summaries = await display.showProgress(folderImport.run(resources));
       return summaries.every(({ problemCount }) => problemCount === 0)
@@ -46,8 +45,6 @@ export function importFolder(folder: string, args: CommandArguments, signal: Abo
     } catch (error) {
       display.printSums();
       throw explainStop(error, folderImport.progress, { signal, isRestart: args.has('--restart') });
-    } finally {
-      await resources.releaseAll();
     }
   });
 }
@@ -81,7 +78,7 @@ class FolderImport {
   }
 
   /** Resolves to the summary of each table. */
-  async run(resources: DisposeStack): Promise<readonly ImportSummary[]> {
+  async run(resources: AsyncDisposableStack): Promise<readonly ImportSummary[]> {
     const { folder, args, connection, display } = this.#context;
     const tables = await openFolder(folder, resources, (notice) => this.#say(notice));
     const { matched, unmatched } = matchTables(tables, connection.configuration.cluster.spaces, args);

@@ -1,5 +1,4 @@
 import { setFlagsFromString } from 'node:v8';
-import { DisposeStack } from '../../base/dispose-stack.js';
 import { assertIsNoSqlDump, hasTableEnding, isFolder } from '../../import-export/folder/folder.js';
 import { Importer } from '../../import-export/import/import.js';
 import type { ImportSummary } from '../../import-export/import/report.js';
@@ -54,7 +53,7 @@ function importFile(path: string, args: CommandArguments, signal: AbortSignal): 
     });
     const invocation = { job, cluster: connection.configuration.cluster, importer, path };
 
-    const resources = new DisposeStack();
+    await using resources = new AsyncDisposableStack();
     try {
       const source = await openUnchangedFile(path, resources);
       const summary = await display.showProgress(importOrResume(source, invocation, display));
@@ -66,8 +65,6 @@ function importFile(path: string, args: CommandArguments, signal: AbortSignal): 
     } catch (error) {
       display.printSums();
       throw explainStop(error, null, { signal, isRestart: args.has('--restart') });
-    } finally {
-      await resources.releaseAll();
     }
   });
 }

@@ -1,7 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { basename, extname, join } from 'node:path';
-import type { DisposeStack } from '../../base/dispose-stack.js';
 import { getErrorMessage, OperatorError } from '../../base/errors.js';
 import { openUnchangedFile } from '../import/source.js';
 import { UnreadableFileError, type ByteSource } from '../read/row-file.js';
@@ -40,7 +39,7 @@ export interface FolderTable {
  */
 export async function openFolder(
   folder: string,
-  resources: DisposeStack,
+  resources: AsyncDisposableStack,
   onNotice: (line: string) => void,
 ): Promise<readonly FolderTable[]> {
   const isOneFile = hasTableEnding(folder) && !(await isFolder(folder));
@@ -55,7 +54,7 @@ export async function openFolder(
   return tables;
 }
 
-async function openTables(path: string, resources: DisposeStack): Promise<readonly FolderTable[]> {
+async function openTables(path: string, resources: AsyncDisposableStack): Promise<readonly FolderTable[]> {
   const fileName = basename(path);
   const source = await openUnchangedFile(path, resources);
 

@@ -1,6 +1,5 @@
 import { constants } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
-import type { DisposeStack } from '../../base/dispose-stack.js';
 import { getErrorMessage, OperatorError } from '../../base/errors.js';
 import type { ByteSource } from '../read/row-file.js';
 import { describeSqlDump, detectSqlDump } from '../read/sql-dumps.js';
@@ -32,14 +31,14 @@ export function createFileSource(handle: FileHandle, bytesPerRead = chunkBytes):
  * Opens a file until `resources` are released. Each call of the source reads the file from its start, and fails if it has changed.
  * Rejects with OperatorError.
  */
-export async function openUnchangedFile(path: string, resources: DisposeStack): Promise<ByteSource> {
+export async function openUnchangedFile(path: string, resources: AsyncDisposableStack): Promise<ByteSource> {
   function fail(cause: unknown): never {
     throw new OperatorError(`Cannot import ${path}`, [getErrorMessage(cause)], { cause });
   }
 
   // Without O_NONBLOCK, opening a named pipe would block.
   const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK).catch(fail);
-  resources.push(() => file.close());
+  resources.defer(() => file.close());
 
   const initialStats = await file.stat();
   if (!initialStats.isFile()) fail('it is read several times, so it must be a regular file');

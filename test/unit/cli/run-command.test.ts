@@ -35,3 +35,16 @@ test.each([
     expect(await printed(() => runCommand(() => fails(error)))).not.toContain('CLUSTER_CONFIG');
   },
 );
+
+test('a command whose cleanups fail too prints each failure, in the order of their occurrence', async () => {
+  const output = await printed(() =>
+    runCommand(async () => {
+      await using releases = new AsyncDisposableStack();
+      releases.defer(() => fails(new ConfigError('Cannot unlock', [])));
+      releases.defer(() => fails(new ConfigError('Cannot stop', [])));
+      return await fails(new ConfigError('Cannot start', []));
+    }),
+  );
+  expect(output).toBe('Cannot start\nCannot stop\nCannot unlock\n');
+  expect(process.exitCode).toBe(1);
+});

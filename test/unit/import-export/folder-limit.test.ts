@@ -2,14 +2,13 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { openFolder } from '../../../src/import-export/folder/folder.js';
 
 async function openFolderOf(fileCount: number) {
   const folder = await mkdtemp(join(tmpdir(), 'folder-'));
-  const resources = new DisposeStack();
+  const resources = new AsyncDisposableStack();
   onTestFinished(async () => {
-    await resources.releaseAll();
+    await resources.disposeAsync();
     await rm(folder, { recursive: true });
   });
   for (let number = 0; number < fileCount; number += 1)

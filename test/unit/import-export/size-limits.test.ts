@@ -2,7 +2,6 @@ import { mkdtemp, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { readBatches } from '../../../src/import-export/import/batches.js';
 import { openUnchangedFile } from '../../../src/import-export/import/source.js';
 
@@ -24,9 +23,9 @@ test.each([
 
 test('a file of 256 MiB is read to its end, and a far larger one is refused', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'size-limits-'));
-  const resources = new DisposeStack();
+  const resources = new AsyncDisposableStack();
   onTestFinished(async () => {
-    await resources.releaseAll();
+    await resources.disposeAsync();
     await rm(folder, { recursive: true });
   });
   const path = join(folder, 'sparse.csv');

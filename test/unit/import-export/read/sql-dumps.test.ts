@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
-import { DisposeStack } from '../../../../src/base/dispose-stack.js';
 import { openFolder } from '../../../../src/import-export/folder/folder.js';
 import { spaceWith } from '../../spaces/declared.js';
 import { read, readTable } from './reading.js';
@@ -64,8 +63,8 @@ async function createFolder(files: Readonly<Record<string, string>>): Promise<st
 }
 
 async function open(path: string) {
-  const resources = new DisposeStack();
-  onTestFinished(() => resources.releaseAll());
+  const resources = new AsyncDisposableStack();
+  onTestFinished(() => resources.disposeAsync());
   const notices: string[] = [];
   const tables = await openFolder(path, resources, (notice) => notices.push(notice));
   return { names: tables.map(({ name }) => name), notices };
