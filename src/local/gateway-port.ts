@@ -1,4 +1,3 @@
-import type { DisposeStack } from '../base/dispose-stack.js';
 import type { Terminal } from '../base/terminal.js';
 import type { Configuration } from '../config/configuration.js';
 import { isVariableSet } from '../config/environment.js';
@@ -14,7 +13,7 @@ const maxFurtherPorts = 100;
  */
 export async function assignGatewayPort(
   configuration: Configuration,
-  { terminal, releases }: { terminal: Pick<Terminal, 'say'>; releases: DisposeStack },
+  { terminal, releases }: { terminal: Pick<Terminal, 'say'>; releases: AsyncDisposableStack },
 ): Promise<Configuration> {
   const { cluster, settings } = configuration;
   const tryLockPort = (port: number) => tryLock(`gateway ${settings.host} ${port}`, { cluster, releases });

@@ -8,7 +8,6 @@ import { type Configuration, readConfiguration } from '../config/configuration.j
 import { loadDotEnv } from '../config/dot-env.js';
 import { assertSafeOptions } from '../config/options/unsafe-options.js';
 import type { Settings } from '../config/settings.js';
-import { DisposeStack } from '../base/dispose-stack.js';
 import { getErrorMessage } from '../base/errors.js';
 import type { LocalNodeControl } from '../http/local-nodes.js';
 import { writeSpaceTypes } from '../extensions/space-types.js';
@@ -92,7 +91,7 @@ interface LaunchContext {
   readonly terminal: Terminal;
   readonly shutdown: Shutdown;
   /** The cleanup steps, which run in reverse order when the launch ends. */
-  readonly releases: DisposeStack;
+  readonly releases: AsyncDisposableStack;
   readonly backup: StartBackup | undefined;
   /** True if the environment names config.yaml, so that the nodes need not be those of the working directory's project. */
   readonly isConfigNamed: boolean;
@@ -129,7 +128,7 @@ export async function launchLocalCluster(
     install: () => installTarantoolPackage(terminal, shutdown.signal),
   });
 
-  const releases = new DisposeStack();
+  const releases = new AsyncDisposableStack();
   try {
     const chosen = hasGateway
       ? await assignGatewayPort(configuration, { terminal, releases })
@@ -148,7 +147,7 @@ export async function launchLocalCluster(
     });
     return 0;
   } finally {
-    const released = releases.releaseAll();
+    const released = releases.disposeAsync();
     if (shutdown.signal.aborted) {
       await terminal.showProgress('Stopping', released);
       terminal.say(`Stopped. Data is kept in ${configuration.settings.dataDir}`);
@@ -185,7 +184,7 @@ async function runCluster(context: LaunchContext): Promise<void> {
 
   // The leaders are stopped last, but are unknown until the service is open. So the cleanup step reads `shards` only when it runs.
   let shards: ObservedShards | null = null;
-  releases.push(() => {
+  releases.defer(() => {
     const leaders = shards === null ? [] : listLatestLeaders(shards);
     return nodes.stop({ last: leaders });
   });
@@ -197,7 +196,7 @@ async function runCluster(context: LaunchContext): Promise<void> {
 
   const nodeControl = new NodeControl(nodes, (line) => terminal.say(line));
   const service = await factory.open(configuration, nodeControl, terminal);
-  releases.push(() => service.stop());
+  releases.defer(() => service.stop());
   shards = service.shards;
 
   await waitUntilReady(service, { nodes, nodeExited: nodeExit.signal }, context);
@@ -215,9 +214,9 @@ async function runCluster(context: LaunchContext): Promise<void> {
     configPath: configuration.cluster.path,
     appliedPath,
   });
-  releases.push(stopReporting);
+  releases.defer(stopReporting);
   const stopSupervising = superviseNodes(nodes, context);
-  releases.push(stopSupervising);
+  releases.defer(stopSupervising);
   nodeExit.stopWatching();
 
   await runUntilShutdown(service, context);

@@ -6,7 +6,6 @@ import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { formatAddress } from '../base/address.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
-import type { DisposeStack } from '../base/dispose-stack.js';
 import { OperatorError } from '../base/errors.js';
 
 /*
@@ -18,7 +17,7 @@ import { OperatorError } from '../base/errors.js';
 interface LockOptions {
   readonly cluster: ClusterDefinition;
   /** The cleanup steps, to which the release of the lock is added. */
-  readonly releases: DisposeStack;
+  readonly releases: AsyncDisposableStack;
 }
 
 /** The process that holds a lock. */
@@ -76,7 +75,7 @@ export async function tryLock(key: string, { cluster, releases }: LockOptions): 
     socket.on('error', () => {});
     socket.end(`${process.pid} ${projectFolder}`);
   });
-  releases.push(() => void server.close());
+  releases.defer(() => void server.close());
   server.unref();
   server.listen(buildSocketPath(key));
 

@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { type Address, formatAddress } from '../base/address.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
-import type { DisposeStack } from '../base/dispose-stack.js';
 import { ConfigError, OperatorError } from '../base/errors.js';
 import { hasTemplate } from '../config/scopes.js';
 import { findDataDirectoryProblem } from '../node-setup/data-directory.js';
@@ -72,7 +71,7 @@ interface StartPlan {
   /** Where the gateway will listen; null when the nodes are started alone. */
   readonly gateway: Address | null;
   /** The cleanup steps, to which the release of each address lock is added. */
-  readonly releases: DisposeStack;
+  readonly releases: AsyncDisposableStack;
 }
 
 /** Checks ports and data directories, and locks the addresses of the nodes. Rejects with OperatorError, which lists all problems. */

@@ -3,7 +3,6 @@ import type { Address } from '../base/address.js';
 import { parseClusterConfig, readConfigText } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
 import { assertSafeOptions } from '../config/options/unsafe-options.js';
-import type { DisposeStack } from '../base/dispose-stack.js';
 import { OperatorError } from '../base/errors.js';
 import type { Terminal } from '../base/terminal.js';
 import { getAppliedConfigPath, writeAppliedConfig } from './applied-config.js';
@@ -27,7 +26,7 @@ interface PrepareOptions {
   readonly tarantool: TarantoolBinary;
   readonly terminal: Terminal;
   /** The cleanup steps, to which the release of each lock is added. */
-  readonly releases: DisposeStack;
+  readonly releases: AsyncDisposableStack;
 }
 
 /**

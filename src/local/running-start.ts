@@ -5,7 +5,6 @@
 import { mkdir, readFile, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
-import type { DisposeStack } from '../base/dispose-stack.js';
 import { parseJson } from '../base/json.js';
 import { findNearestProject } from '../config/project-config.js';
 import type { Settings } from '../config/settings.js';
@@ -24,7 +23,7 @@ type StartRecord = z.infer<typeof recordSchema>;
 /** Records that this process runs the nodes of the project, until `releases` is disposed. The data directory must be locked. */
 export async function recordRunningStart(
   { dataDir, tarantool }: Settings,
-  releases: DisposeStack,
+  releases: AsyncDisposableStack,
 ): Promise<void> {
   const path = await findRecordPath();
   const variables = { DATA_DIR: dataDir, TARANTOOL: tarantool ?? undefined };
@@ -37,7 +36,7 @@ export async function recordRunningStart(
     return;
   }
 
-  releases.push(async () => {
+  releases.defer(async () => {
     await rm(path, { force: true });
     // Succeeds only if the data is elsewhere, so that the folder is empty.
     await rmdir(dirname(path)).catch(() => {});

@@ -7,7 +7,6 @@ import { loadDotEnv } from '../config/dot-env.js';
 import { findReplicaSets } from '../config/instances.js';
 import { assertSafeOptions } from '../config/options/unsafe-options.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
-import type { DisposeStack } from '../base/dispose-stack.js';
 import { OperatorError } from '../base/errors.js';
 import { tryLock } from '../local/locks.js';
 import { probePort } from '../local/ports.js';
@@ -52,7 +51,10 @@ const maxPortAttempts = 100;
  * Reads the configuration of the project in the working directory, but with free loopback ports and this data directory.
  * The ports stay reserved until `releases` is disposed. Rejects with OperatorError.
  */
-export async function readTestConfiguration(dataDir: string, releases: DisposeStack): Promise<Configuration> {
+export async function readTestConfiguration(
+  dataDir: string,
+  releases: AsyncDisposableStack,
+): Promise<Configuration> {
   const dotEnvWarnings = await loadDotEnv(process.env);
   // Port 0 lets the system choose a free port. The empty values turn off settings that the project may have.
   const testSettings = { HOST: '127.0.0.1', PORT: '0', TRUSTED_PROXIES: '', METRICS_ADDRESS: '' };
@@ -85,7 +87,10 @@ function checkProjectIsTestable({ cluster }: Configuration): void {
 }
 
 /** Returns the text of config.yaml without `removedOptions`, and with a newly reserved port for each instance. */
-async function buildTestConfigText({ cluster }: Configuration, releases: DisposeStack): Promise<string> {
+async function buildTestConfigText(
+  { cluster }: Configuration,
+  releases: AsyncDisposableStack,
+): Promise<string> {
   const text = await readConfigText(cluster.path);
   const document = parseEditableDocument(text);
   const config = asObject(parseTarantoolYaml(text).value);

@@ -13,7 +13,6 @@ import { waitForFirstResponse } from '../cli/first-response.js';
 import { type Clock, createTimeoutSignal, systemClock } from '../base/clock.js';
 import { decideAccessMode, servesVisitors } from '../config/access-mode.js';
 import type { Configuration } from '../config/configuration.js';
-import { DisposeStack } from '../base/dispose-stack.js';
 import { getErrorMessage } from '../base/errors.js';
 import { surviveUnhandledRejections } from '../extensions/unhandled-rejections.js';
 import type { LocalNodes } from '../local/local-nodes.js';
@@ -81,7 +80,7 @@ function describeLoggedErrors(requestId: string): string {
 }
 
 /** Starts the nodes and the gateway, and saves the initial rows for later resets. */
-async function startCluster(configuration: Configuration, releases: DisposeStack) {
+async function startCluster(configuration: Configuration, releases: AsyncDisposableStack) {
   const { settings } = configuration;
   const tarantool = await findTarantool({
     wanted: settings.tarantool,
@@ -200,7 +199,7 @@ async function serve(): Promise<void> {
   shiftDate(globalThis, () => movedTime.offsetMs);
 
   // This stack is never disposed: it holds locks, which end with the process.
-  const releases = new DisposeStack();
+  const releases = new AsyncDisposableStack();
   const configuration = await readTestConfiguration(createTemporaryDataDir(), releases);
   const { url, ...controls } = await startCluster(configuration, releases);
 

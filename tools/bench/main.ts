@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { installTarantoolPackage } from '../../src/node-setup/debian-package.js';
 import { findTarantool } from '../../src/node-setup/tarantool-binary.js';
-import { DisposeStack } from '../../src/base/dispose-stack.js';
 import { readOrReport, runCommand } from '../../src/cli/run-command.js';
 import { openTerminal } from '../../src/base/terminal.js';
 import { measureArchive } from './archive/measure-archive.js';
@@ -73,18 +72,18 @@ await runCommand(async ({ signal }) => {
     install: () => installTarantoolPackage(terminal, signal),
   });
   const directory = await mkdtemp(join(tmpdir(), 'bench-'));
-  const releases = new DisposeStack();
-  releases.push(() => rm(directory, { recursive: true, force: true }));
+  const releases = new AsyncDisposableStack();
+  releases.defer(() => rm(directory, { recursive: true, force: true }));
   try {
     const options = { tarantool, directory, releases };
     const output = { terminal, signal };
     const report = await measure(wanted, options, output);
-    await terminal.showProgress('Stopping', releases.releaseAll());
+    await terminal.showProgress('Stopping', releases.disposeAsync());
     terminal.say(`${environment}, Tarantool ${tarantool.version}`);
     terminal.say(report);
     return 0;
   } catch (error) {
-    await terminal.showProgress('Stopping', releases.releaseAll());
+    await terminal.showProgress('Stopping', releases.disposeAsync());
     if (signal.aborted) {
       terminal.say('Interrupted: no results');
       return interrupted;
@@ -141,7 +140,7 @@ async function measureOnCluster(
     `Starting three nodes of Tarantool ${tarantool.version}`,
     starting,
   );
-  releases.push(() => cluster.stop());
+  releases.defer(() => cluster.stop());
   output.signal.throwIfAborted();
 
   const options = { cluster, directory, releases };
@@ -170,12 +169,8 @@ async function measureOnCluster(
 
 /** Stops the processes of a part at its end, so that they do not affect the next one. */
 async function runPart<T>(options: TargetOptions, part: (own: TargetOptions) => Promise<T>): Promise<T> {
-  const releases = new DisposeStack();
-  try {
-    return await part({ ...options, releases });
-  } finally {
-    await releases.releaseAll();
-  }
+  await using releases = new AsyncDisposableStack();
+  return await part({ ...options, releases });
 }
 
 async function measureChanges(plan: ChangesPlan, options: TargetOptions, output: Output): Promise<string> {

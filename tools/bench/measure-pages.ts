@@ -1,7 +1,6 @@
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { DisposeStack } from '../../src/base/dispose-stack.js';
 import type { ClusterOptions } from './harness/bench-cluster.js';
 import type { Output } from './harness/compare.js';
 import type { PagesPlan, PartName } from './pages/arguments.js';
@@ -36,11 +35,11 @@ export async function measurePages(
 ): Promise<string> {
   const reports: string[] = [];
   for (const name of plan.parts) {
-    const releases = new DisposeStack();
-    options.releases.push(() => releases.releaseAll());
+    const releases = new AsyncDisposableStack();
+    options.releases.defer(() => releases.disposeAsync());
     const directory = join(options.directory, name);
     reports.push(await parts[name](plan, { ...options, directory, releases }, output));
-    await releases.releaseAll();
+    await releases.disposeAsync();
   }
   return reports.join('\n');
 }

@@ -28,7 +28,7 @@ export async function measureShards(
     const directory = join(options.directory, `shards-${shards.length}`);
     const starting = BenchCluster.startSharded(options.cluster.tarantool, directory, { shards, bucketCount });
     const cluster = await output.terminal.showProgress(`Starting a cluster (${name})`, starting);
-    releases.push(() => cluster.stop());
+    releases.defer(() => cluster.stop());
     targets.push(await targetOf(name, { cluster, directory, releases }));
   }
   const measurements = await compare(targets, { ...plan, workloads: workloadsByKey }, output);

@@ -1,4 +1,3 @@
-import { DisposeStack } from '../../src/base/dispose-stack.js';
 import { BareCluster } from '../testkit/bare-cluster.js';
 import { PrivateCluster } from '../testkit/private-cluster.js';
 import type { Check } from './checks/check.js';
@@ -34,7 +33,7 @@ export async function runLighterDrills(plan: DrillPlan, site: FaultSite): Promis
 
   site.showProgress(() => 'measuring the capacity of the gateway');
   const load = await HalfLoad.start(site.gateway.url, site.api, site.signal);
-  site.releases.push(() => load.stop());
+  site.releases.defer(() => load.stop());
   const series = await FaultSeries.start('half', site);
   // Otherwise the stored results of the load would grow with each restart, and the pause with them.
   const steps = { afterElection: () => load.pause(), afterRecovery: () => load.resume() };
@@ -45,22 +44,18 @@ export async function runLighterDrills(plan: DrillPlan, site: FaultSite): Promis
 /** The two clusters lose their leaders in turn, so that other load on the machine affects them alike. */
 async function drillWithLightWriter(plan: DrillPlan, site: FaultSite) {
   const { cluster } = site.target;
-  const releases = new DisposeStack();
-  try {
-    const bare =
-      plan.measuresLimit && cluster instanceof PrivateCluster
-        ? await BareCluster.start({
-            tarantool: cluster.tarantool,
-            directory: cluster.directory,
-            memoryBytes: toMemoryBytes(plan.megabytes),
-            releases,
-          })
-        : null;
-    if (bare !== null) await addBallast(plan.megabytes, (chunk) => bare.leader.run(chunk), site.signal);
-    const series = await FaultSeries.start('light', site);
-    await series.inject((context) => runDrill(plan, context, { afterRecovery: () => bare?.killLeader() }));
-    return { light: await series.finish(), limitsMs: bare?.pausesMs ?? [] };
-  } finally {
-    await releases.releaseAll();
-  }
+  await using releases = new AsyncDisposableStack();
+  const bare =
+    plan.measuresLimit && cluster instanceof PrivateCluster
+      ? await BareCluster.start({
+          tarantool: cluster.tarantool,
+          directory: cluster.directory,
+          memoryBytes: toMemoryBytes(plan.megabytes),
+          releases,
+        })
+      : null;
+  if (bare !== null) await addBallast(plan.megabytes, (chunk) => bare.leader.run(chunk), site.signal);
+  const series = await FaultSeries.start('light', site);
+  await series.inject((context) => runDrill(plan, context, { afterRecovery: () => bare?.killLeader() }));
+  return { light: await series.finish(), limitsMs: bare?.pausesMs ?? [] };
 }

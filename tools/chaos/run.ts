@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { DisposeStack } from '../../src/base/dispose-stack.js';
 import { EmployeesApi } from '../testkit/employees-api.js';
 import { GraphQLClient } from '../testkit/graphql-client.js';
 import { History } from '../testkit/history.js';
@@ -76,81 +75,77 @@ export const listSeries = (run: Run): readonly TimedFaults[] => [...run.lighter.
 export async function runFaults(options: RunOptions) {
   const { plan, target, signal } = options;
   const { cluster } = target;
-  const releases = new DisposeStack();
-  releases.push(() => cluster.stop());
+  await using releases = new AsyncDisposableStack();
+  releases.defer(() => cluster.stop());
   /** Employees of the run that are still in a running cluster; null if that is unknown. */
   let remainingRows: number | null = 0;
-  try {
-    const served = await startGateway('gateway', options, releases);
-    if (cluster.directory === null) {
-      releases.push(async () => {
-        // A separate API: the responses of the clients' API are part of the result.
-        remainingRows = await removeRows(served.createApi(), () => cluster.leader());
-      });
-    }
-    const site: FaultSite = {
-      target,
-      gateway: served.gateway,
-      client: served.client,
-      api: served.createApi(),
-      releases,
-      signal,
-      showProgress: (describe) => showProgress(options, describe),
-    };
-    const lighter = plan.mode === 'drill' ? await runLighterDrills(plan, site) : noLighterDrills;
-
-    showProgress(options, () => 'starting the clients');
-    // A running cluster may record no changes, or have other writers.
-    const liveLists = cluster.directory === null ? null : await LiveLists.start(served.url);
-    releases.push(async () => liveLists?.stop());
-    const load = await startLoad(options, served, releases);
-    const other = load.isPrivate ? await startGateway('other-gateway', options, releases) : null;
-    const queries = other && startLiveQueries([served.url, other.url], load.clients.counterId);
-    releases.push(async () => queries?.stop());
-    const sums = other && (await startSumTrial(options, other));
-    const trial = other && (await startArchiveTrial(options, other, releases));
-    const taskTrials = await startTaskTrials(options, releases);
-    const large = await startLargeWrites(options, releases);
-    const series = await FaultSeries.start('clients', site, large?.bursts ?? null);
-    let injecting = injectFaults(options, series, load, lighter);
-    injecting = large?.writes.writeDuring(injecting) ?? injecting;
-    injecting = sums?.readDuring(injecting) ?? injecting;
-    for (const taskTrial of taskTrials) injecting = taskTrial.disturbDuring(injecting);
-    const injected = await (trial?.disturbDuring(injecting) ?? injecting);
-    const isInterrupted = signal.aborted;
-    await cluster.restart(...cluster.names);
-    const largeChecks = large === null ? [] : [await large.writes.finish()];
-    const backupChecks = large === null ? [] : [large.bursts.checkBackups()];
-    const sumChecks = sums === null ? [] : [await sums.finish()];
-    const recovered = await recover(target, load, series);
-    const feed = (await liveLists?.finish(served.createApi())) ?? null;
-    const liveQueries = (await queries?.finish(served.client)) ?? [];
-    const counts = await readFinalCounts(served);
-    const taskChecks = (await Promise.all(taskTrials.map(async (taskTrial) => taskTrial.finish()))).flat();
-    const comparison = await checkSameRows(target);
-    const archive = (await trial?.finish((phase) => showProgress(options, () => phase))) ?? null;
-    await releases.releaseAll();
-    const { history, clients, api, isPrivate } = load;
-    const plannedFaults: readonly PlannedFault[] = plan.mode === 'chaos' ? planFaults(plan) : [];
-    const scope = { mode: plan.mode, isPrivate, plannedFaults, isInterrupted };
-    const atEnd = {
-      ...recovered,
-      lighter,
-      feed,
-      liveQueries,
-      counts,
-      taskChecks,
-      largeChecks,
-      backupChecks,
-      sumChecks,
-      comparison,
-      archive,
-      remainingRows,
-    };
-    return { ...scope, history, clients, api, ...injected, ...atEnd };
-  } finally {
-    await releases.releaseAll();
+  const served = await startGateway('gateway', options, releases);
+  if (cluster.directory === null) {
+    releases.defer(async () => {
+      // A separate API: the responses of the clients' API are part of the result.
+      remainingRows = await removeRows(served.createApi(), () => cluster.leader());
+    });
   }
+  const site: FaultSite = {
+    target,
+    gateway: served.gateway,
+    client: served.client,
+    api: served.createApi(),
+    releases,
+    signal,
+    showProgress: (describe) => showProgress(options, describe),
+  };
+  const lighter = plan.mode === 'drill' ? await runLighterDrills(plan, site) : noLighterDrills;
+
+  showProgress(options, () => 'starting the clients');
+  // A running cluster may record no changes, or have other writers.
+  const liveLists = cluster.directory === null ? null : await LiveLists.start(served.url);
+  releases.defer(async () => liveLists?.stop());
+  const load = await startLoad(options, served, releases);
+  const other = load.isPrivate ? await startGateway('other-gateway', options, releases) : null;
+  const queries = other && startLiveQueries([served.url, other.url], load.clients.counterId);
+  releases.defer(async () => queries?.stop());
+  const sums = other && (await startSumTrial(options, other));
+  const trial = other && (await startArchiveTrial(options, other, releases));
+  const taskTrials = await startTaskTrials(options, releases);
+  const large = await startLargeWrites(options, releases);
+  const series = await FaultSeries.start('clients', site, large?.bursts ?? null);
+  let injecting = injectFaults(options, series, load, lighter);
+  injecting = large?.writes.writeDuring(injecting) ?? injecting;
+  injecting = sums?.readDuring(injecting) ?? injecting;
+  for (const taskTrial of taskTrials) injecting = taskTrial.disturbDuring(injecting);
+  const injected = await (trial?.disturbDuring(injecting) ?? injecting);
+  const isInterrupted = signal.aborted;
+  await cluster.restart(...cluster.names);
+  const largeChecks = large === null ? [] : [await large.writes.finish()];
+  const backupChecks = large === null ? [] : [large.bursts.checkBackups()];
+  const sumChecks = sums === null ? [] : [await sums.finish()];
+  const recovered = await recover(target, load, series);
+  const feed = (await liveLists?.finish(served.createApi())) ?? null;
+  const liveQueries = (await queries?.finish(served.client)) ?? [];
+  const counts = await readFinalCounts(served);
+  const taskChecks = (await Promise.all(taskTrials.map(async (taskTrial) => taskTrial.finish()))).flat();
+  const comparison = await checkSameRows(target);
+  const archive = (await trial?.finish((phase) => showProgress(options, () => phase))) ?? null;
+  await releases.disposeAsync();
+  const { history, clients, api, isPrivate } = load;
+  const plannedFaults: readonly PlannedFault[] = plan.mode === 'chaos' ? planFaults(plan) : [];
+  const scope = { mode: plan.mode, isPrivate, plannedFaults, isInterrupted };
+  const atEnd = {
+    ...recovered,
+    lighter,
+    feed,
+    liveQueries,
+    counts,
+    taskChecks,
+    largeChecks,
+    backupChecks,
+    sumChecks,
+    comparison,
+    archive,
+    remainingRows,
+  };
+  return { ...scope, history, clients, api, ...injected, ...atEnd };
 }
 
 type Served = Awaited<ReturnType<typeof startGateway>>;
@@ -159,7 +154,7 @@ type Clients = Awaited<ReturnType<typeof startLoad>>;
 async function startGateway(
   name: string,
   { plan, target: { configuration, environment }, directory }: RunOptions,
-  releases: DisposeStack,
+  releases: AsyncDisposableStack,
 ) {
   const { requestTimeoutMs } = configuration.settings;
   const isSaturated = plan.mode === 'drill' && plan.measuresHalfLoad;
@@ -173,7 +168,7 @@ async function startGateway(
   const { url } = gateway;
   const client = new GraphQLClient(url);
   const prefix = `Chaos ${randomBytes(3).toString('hex')} `;
-  releases.push(() => client.stop());
+  releases.defer(() => client.stop());
   return {
     gateway,
     url,
@@ -182,7 +177,7 @@ async function startGateway(
   };
 }
 
-async function startLoad({ plan, target }: RunOptions, served: Served, releases: DisposeStack) {
+async function startLoad({ plan, target }: RunOptions, served: Served, releases: AsyncDisposableStack) {
   const { gateway, client } = served;
   const api = served.createApi();
   const history = new History<Action>(() => performance.now());
@@ -196,7 +191,7 @@ async function startLoad({ plan, target }: RunOptions, served: Served, releases:
     clientsEnd.abort();
     await clients.finished;
   };
-  releases.push(async () => {
+  releases.defer(async () => {
     await stopClients();
     await clients.unsubscribe((await gateway.readView()).leader);
   });
@@ -215,7 +210,7 @@ async function startSumTrial({ plan, target: { cluster } }: RunOptions, { url }:
 }
 
 /** Resolves to null for a run without `--archive`. */
-async function startArchiveTrial(options: RunOptions, { client }: Served, releases: DisposeStack) {
+async function startArchiveTrial(options: RunOptions, { client }: Served, releases: AsyncDisposableStack) {
   const { plan, signal } = options;
   const { cluster } = options.target;
   if (plan.mode !== 'chaos' || !plan.hasArchive) return null;
@@ -225,7 +220,7 @@ async function startArchiveTrial(options: RunOptions, { client }: Served, releas
 }
 
 /** Resolves to the trials of `--tasks` and `--clocks`. */
-async function startTaskTrials({ plan, target: { cluster } }: RunOptions, releases: DisposeStack) {
+async function startTaskTrials({ plan, target: { cluster } }: RunOptions, releases: AsyncDisposableStack) {
   if (plan.mode !== 'chaos' || !plan.hasTasks || !(cluster instanceof PrivateCluster)) return [];
   const environment = plan.stepsClocks ? new WallClocks(cluster.directory).addHost(gatewayHost) : {};
   const options = { cluster, seed: plan.seed, releases, environment };
@@ -235,7 +230,7 @@ async function startTaskTrials({ plan, target: { cluster } }: RunOptions, releas
 }
 
 /** Resolves to null for a run with `--small`, and for the drill. */
-async function startLargeWrites({ plan, target: { cluster } }: RunOptions, releases: DisposeStack) {
+async function startLargeWrites({ plan, target: { cluster } }: RunOptions, releases: AsyncDisposableStack) {
   if (plan.mode !== 'chaos' || !plan.hasLargeWrites || !(cluster instanceof PrivateCluster)) return null;
   const writes = await LargeWriteTrial.start({ cluster, seed: plan.seed, releases });
   return { writes, bursts: new BurstFaults(cluster, () => writes.startBurst()) };

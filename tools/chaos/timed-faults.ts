@@ -1,4 +1,3 @@
-import type { DisposeStack } from '../../src/base/dispose-stack.js';
 import type { EmployeesApi } from '../testkit/employees-api.js';
 import type { GraphQLClient } from '../testkit/graphql-client.js';
 import { waitFor } from '../testkit/wait-for.js';
@@ -22,7 +21,7 @@ export interface FaultSite {
   readonly client: GraphQLClient;
   /** For rows and requests that do not count as those of the clients. */
   readonly api: EmployeesApi;
-  readonly releases: DisposeStack;
+  readonly releases: AsyncDisposableStack;
   /** Ends the faults early. */
   readonly signal: AbortSignal;
   /** Gets a function that returns the progress in one line. */

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { systemClock } from '../../src/base/clock.js';
-import type { DisposeStack } from '../../src/base/dispose-stack.js';
 import { type NodeProcess, startNode } from '../../src/local/node-process.js';
 import { findParentDeathWrapper } from '../../src/local/parent-death-signal.js';
 import type { TarantoolBinary } from '../../src/node-setup/tarantool-binary.js';
@@ -14,7 +13,7 @@ interface BareSite {
   /** For data and logs. */
   readonly directory: string;
   readonly memoryBytes: number;
-  readonly releases: DisposeStack;
+  readonly releases: AsyncDisposableStack;
 }
 
 const host = '127.0.0.1';
@@ -131,7 +130,7 @@ export class BareCluster {
     const ports = await findFreePorts(3);
     const nodes = ports.map((port) => new BareNode(site, port, ports));
     for (const node of nodes) {
-      site.releases.push(() => node.stop());
+      site.releases.defer(() => node.stop());
       await node.start();
     }
     const [founder] = nodes;

@@ -1,7 +1,6 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import type { DisposeStack } from '../../src/base/dispose-stack.js';
 import { OperatorError } from '../../src/base/errors.js';
 import { type NodeProcess, startNode } from '../../src/local/node-process.js';
 import { findParentDeathWrapper } from '../../src/local/parent-death-signal.js';
@@ -49,11 +48,11 @@ export async function startGateway(
   {
     releases,
     settings,
-  }: { readonly releases: DisposeStack; readonly settings: Readonly<Record<string, string>> },
+  }: { readonly releases: AsyncDisposableStack; readonly settings: Readonly<Record<string, string>> },
 ): Promise<string> {
   const [port] = await findFreePorts(1);
   const gateway = await startCommand(project, ['serve'], { PORT: String(port), ...settings });
-  releases.push(async () => {
+  releases.defer(async () => {
     gateway.signal('SIGKILL');
     await gateway.exited;
   });

@@ -4,7 +4,6 @@ import { openArchive } from '../../admin/backup/archive/create-archive.js';
 import { ShardTracker } from '../../admin/backup/archive/shard-tracker.js';
 import { explainFileError } from '../../admin/backup/scratch-copy.js';
 import { formatAddress } from '../../base/address.js';
-import { DisposeStack } from '../../base/dispose-stack.js';
 import { ConfigError, OperatorError } from '../../base/errors.js';
 import { tryLock } from '../../local/locks.js';
 import { silentLog } from '../../observability/log.js';
@@ -61,7 +60,7 @@ async function keepArchive(
   const { homeShard } = await openArchive(folder, nodes);
   const report = (text: string) => terminal.say(text);
 
-  const releases = new DisposeStack();
+  const releases = new AsyncDisposableStack();
   try {
     const { cluster } = connection.configuration;
     const isLocked = await tryLock(await realpath(folder), { cluster, releases });
@@ -70,7 +69,7 @@ async function keepArchive(
 
     // The warnings of the watcher are about what only a gateway must reload.
     const log = { ...silentLog, error: (_details: object, message: string) => report(message) };
-    releases.push(connection.followNodes(log));
+    releases.defer(connection.followNodes(log));
     const tracker = await ShardTracker.open(folder, homeShard.name);
     const listSources = (shard: string) => listReplicationSources(session, shard);
     await new Archiver({
@@ -85,7 +84,7 @@ async function keepArchive(
       report,
     }).run();
   } finally {
-    await releases.releaseAll();
+    await releases.disposeAsync();
   }
   terminal.say('Stopped');
   return exitCodes.success;

@@ -1,6 +1,5 @@
 import { isArchive } from '../../admin/backup/archive/layout.js';
 import { planRestoration } from '../../admin/backup/restore-nodes.js';
-import { DisposeStack } from '../../base/dispose-stack.js';
 import { OperatorError } from '../../base/errors.js';
 import { readClusterConfig, type ClusterDefinition } from '../../config/cluster-config.js';
 import { lockDirectory } from '../../local/locks.js';
@@ -25,14 +24,14 @@ export function runRestoreCommand(args: CommandArguments, { signal }: Shutdown):
     const writeNodeData = await planRestoration(nodeNames, { ...backup, ...choices, cluster, dataDir });
     await createNodeDirectories(dataDir, nodeNames);
 
-    const locks = new DisposeStack();
+    const locks = new AsyncDisposableStack();
     try {
       await lockDirectory(dataDir, { cluster, releases: locks });
       const restoredNodes = await writeNodeData();
       if (restoredNodes.length > 0)
         terminal.say(`Restored ${restoredNodes.join(', ')} of ${cluster.path} in ${dataDir}`);
     } finally {
-      await locks.releaseAll();
+      await locks.disposeAsync();
     }
 
     terminal.say('When every host has its data, start the nodes, and run check');

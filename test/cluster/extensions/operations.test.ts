@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { systemClock } from '../../../src/base/clock.js';
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { createHttpServer } from '../../../src/http/server.js';
 import { loadProject } from '../../../src/extensions/load.js';
 import { useCluster } from '../../support/cluster.js';
@@ -44,7 +43,7 @@ const cluster = useCluster({
     });
   },
 });
-const releases = new DisposeStack();
+const releases = new AsyncDisposableStack();
 const log: string[] = [];
 let url: string;
 
@@ -53,7 +52,7 @@ async function serve(requestTimeoutMs: number): Promise<string> {
   const { spaces } = cluster().definition;
   const replicaSet = openTestReplicaSet(cluster(), { maxWaitingRequests: 100 });
   replicaSet.start();
-  releases.push(() => replicaSet.stop());
+  releases.defer(() => replicaSet.stop());
   const server = createHttpServer({
     spaces,
     ...(await loadProject({ path: join(import.meta.dirname, 'config.yaml'), spaces })),
@@ -70,14 +69,14 @@ async function serve(requestTimeoutMs: number): Promise<string> {
       }),
     },
   });
-  releases.push(() => server.stop());
+  releases.defer(() => server.stop());
   return (await server.start()).url;
 }
 
 beforeAll(async () => {
   url = await serve(10_000);
 });
-afterAll(() => releases.releaseAll());
+afterAll(() => releases.disposeAsync());
 
 async function send(query: string, { lacks = '', at = url } = {}) {
   const response = await fetch(`${at}/graphql`, {

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { runPsql, startPostgres, type Postgres } from '../../../tools/bench/harness/postgres.js';
 import { findPostgres } from '../../../tools/bench/pages/peer/programs.js';
 import { needs } from '../../support/needs.js';
@@ -20,21 +19,21 @@ const shop = `
   alter database shop set datestyle = 'SQL, DMY';`;
 
 describe('the lines of the guide that export from PostgreSQL', needs('PostgreSQL'), () => {
-  const releases = new DisposeStack();
+  const releases = new AsyncDisposableStack();
   let postgres: Postgres;
   beforeAll(async () => {
     postgres = await startPostgres(await findPostgres(process.env), { releases });
     await runPsql(postgres, ['--command=create database shop']);
     await runPsql(postgres, ['--dbname=shop', `--command=${shop}`]);
   });
-  afterAll(() => releases.releaseAll());
+  afterAll(() => releases.disposeAsync());
 
   /** Resolves to the exported file. Rejects if the lines fail. */
   async function exportAs(user: string): Promise<string> {
     const guide = await readFile('docs/from-files.md', 'utf8');
     const [, lines = ''] = /## From PostgreSQL[^]*?```sh\n([^]*?)```/.exec(guide) ?? [];
     const cwd = await mkdtemp(join(tmpdir(), 'from-postgresql-'));
-    releases.push(() => rm(cwd, { recursive: true }));
+    releases.defer(() => rm(cwd, { recursive: true }));
     const PATH = [postgres.programFolder, process.env['PATH']].join(delimiter);
     const env = { PATH, PGHOST: postgres.directory, PGPORT: postgres.port, PGUSER: user };
     await promisify(execFile)('sh', ['-c', lines], { cwd, env, timeout: 60_000 });

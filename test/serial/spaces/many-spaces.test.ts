@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { declareManySpaces, writes } from '../../../tools/testkit/many-spaces.js';
 import { runToEnd, startGateway } from '../../../tools/testkit/project-commands.js';
 import { Traffic } from '../../../tools/testkit/traffic.js';
@@ -56,7 +55,7 @@ const startCounting = [
 const countDecodedFormats = countCalls(['formats', ['records.catalog.formats', 'decode']]);
 
 describe('with 200 spaces', needs('Tarantool 3'), () => {
-  const releases = new DisposeStack();
+  const releases = new AsyncDisposableStack();
   let cluster: TestCluster;
   let firstTerm: number;
   let url: string;
@@ -66,13 +65,13 @@ describe('with 200 spaces', needs('Tarantool 3'), () => {
 
   beforeAll(async () => {
     cluster = await TestCluster.prepare({ adjust: declareManySpaces(shape) });
-    releases.push(() => cluster.stop());
+    releases.defer(() => cluster.stop());
     await cluster.restart(...cluster.names);
     firstTerm = await readTerm();
     await waitForSchema(cluster, { timeoutMs });
     url = await startGateway(getProject(), { releases, settings: { RATE_LIMIT: '0' } });
   }, timeoutMs);
-  afterAll(() => releases.releaseAll());
+  afterAll(() => releases.disposeAsync());
 
   /** Runs a step under writes, and resolves to the number of elections. */
   async function expectNoWriteDisturbed(step: () => Promise<void>): Promise<number> {

@@ -2,7 +2,6 @@ import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { CommandArguments } from '../../../src/cli/command-arguments.js';
 import { readCommandConfiguration } from '../../../src/cli/command-configuration.js';
 import { buildProjectConfigText } from '../../../src/cli/project-config-text.js';
@@ -18,11 +17,11 @@ import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 const originalFolder = process.cwd();
 const noArguments = new CommandArguments([], []);
 let root: string;
-let releases: DisposeStack;
+let releases: AsyncDisposableStack;
 
 beforeEach(async () => {
   root = await mkdtemp(join(tmpdir(), 'projects-'));
-  releases = new DisposeStack();
+  releases = new AsyncDisposableStack();
   for (const folder of ['first', 'data']) await mkdir(join(root, folder));
   process.chdir(join(root, 'first'));
   await writeFile('config.yaml', await buildProjectConfigText());
@@ -33,7 +32,7 @@ beforeEach(async () => {
 afterEach(async () => {
   vi.unstubAllEnvs();
   process.chdir(originalFolder);
-  await releases.releaseAll();
+  await releases.disposeAsync();
   await rm(root, { recursive: true });
 });
 
@@ -76,7 +75,7 @@ test('a copy of a running project does not find the start of the original', asyn
 test('the record of a killed start is ignored', async () => {
   await simulateStart();
   const record = await readFile('.data/start.json');
-  await releases.releaseAll();
+  await releases.disposeAsync();
   await mkdir('.data');
   await writeFile('.data/start.json', record);
   expect(await findRunningStart()).toBeNull();

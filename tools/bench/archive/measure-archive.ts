@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { alignColumns } from '../../../src/base/terminal.js';
 import { assertCanArchive, startArchive, waitForBase } from '../../testkit/archive/commands.js';
 import { percentile } from '../../testkit/percentile.js';
@@ -26,10 +25,10 @@ export async function measureArchive(
   output: Output,
 ): Promise<string> {
   assertCanArchive(options.tarantool);
-  const writeClusters = new DisposeStack();
-  options.releases.push(() => writeClusters.releaseAll());
+  const writeClusters = new AsyncDisposableStack();
+  options.releases.defer(() => writeClusters.disposeAsync());
   const writesReport = await measureWrites(plan, { ...options, releases: writeClusters }, output);
-  await writeClusters.releaseAll();
+  await writeClusters.disposeAsync();
 
   const directory = join(options.directory, 'restore');
   const restore = await measureRestore({ ...options, directory }, plan.rows, output);
@@ -44,7 +43,7 @@ async function measureWrites(plan: ComparePlan, options: ClusterOptions, output:
   const plain = await start('no archive');
   const archived = await start('with archive');
   const archive = await startArchive(archived.site);
-  options.releases.push(async () => {
+  options.releases.defer(async () => {
     archive.signal('SIGKILL');
     await archive.exited;
   });
@@ -79,7 +78,7 @@ async function startVariant(
 ) {
   const directory = join(options.directory, name.replaceAll(' ', '-'));
   const cluster = await BenchCluster.start(tarantool, directory);
-  releases.push(() => cluster.stop());
+  releases.defer(() => cluster.stop());
   const gateway = await startGateway({ cluster, directory, releases });
   const watched = cpu.process.watch({ ...gateway, name }, cluster.leaderPids);
   return {

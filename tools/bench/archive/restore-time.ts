@@ -52,7 +52,7 @@ export async function measureRestore(
 ): Promise<RestoreResults> {
   const starting = BenchCluster.start(tarantool, directory, { spaces });
   const cluster = await terminal.showProgress('Starting a cluster to restore', starting);
-  releases.push(() => cluster.stop());
+  releases.defer(() => cluster.stop());
   await terminal.showProgress('Adding the rows', cluster.addRows('customers', rows, customerRow));
 
   const site = { configPath: cluster.configPath, directory, tarantool };
@@ -61,7 +61,7 @@ export async function measureRestore(
     archive.signal(how);
     await archive.exited;
   };
-  releases.push(() => stopArchive('SIGKILL'));
+  releases.defer(() => stopArchive('SIGKILL'));
   await terminal.showProgress('Copying the base', waitForBase(archive, signal));
   await terminal.showProgress('Changing the rows', changeRows(cluster, rows, signal));
   await stopArchive('SIGTERM');

@@ -1,6 +1,5 @@
 import { once } from 'node:events';
 import { WebSocket } from 'ws';
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { waitFor } from '../../testkit/wait-for.js';
 
 export const rowsPerList = 5;
@@ -24,11 +23,11 @@ export class LiveLists {
   #problem: string | null = null;
 
   /** Resolves when each has its first result. */
-  static async open(url: string, count: number, releases: DisposeStack): Promise<LiveLists> {
+  static async open(url: string, count: number, releases: AsyncDisposableStack): Promise<LiveLists> {
     const lists = new LiveLists();
     for (let first = 0; first < count; first += listsPerSocket) {
       const socket = new WebSocket(`${url.replace('http', 'ws')}/graphql`, 'graphql-transport-ws');
-      releases.push(async () => socket.terminate());
+      releases.defer(async () => socket.terminate());
       await once(socket, 'open');
       socket.send('{"type":"connection_init"}');
       await once(socket, 'message');

@@ -48,7 +48,7 @@ export async function measureLive(
 ): Promise<LiveResults> {
   const [{ releases }, { subscribers: count }, { terminal }] = [options, plan, output];
   const other = await BenchCluster.start(options.cluster.tarantool, join(options.directory, 'baseline'));
-  releases.push(() => other.stop());
+  releases.defer(() => other.stop());
   const start = async (cluster: BenchCluster, name: string): Promise<Variant> => {
     await cluster.addRows('employees', count * rowsPerList, teamMember(count));
     return { cluster, gateway: { ...(await startGateway({ ...options, cluster })), name } };

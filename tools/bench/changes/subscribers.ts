@@ -1,7 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { asObject } from '../../../src/base/json.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { waitFor } from '../../testkit/wait-for.js';
@@ -35,7 +34,7 @@ const timeoutMs = 180_000;
 /** Half of them use WebSockets, half event streams. Resolves when each has received its first event, which is not timed. */
 export async function startSubscribers(
   { url, requests }: SubscriberOptions,
-  releases: DisposeStack,
+  releases: AsyncDisposableStack,
 ): Promise<Subscribers> {
   const processes = Array.from({ length: Math.min(maxProcesses, requests.length) }, (_, own) =>
     SubscriberProcess.start({
@@ -44,7 +43,7 @@ export async function startSubscribers(
     }),
   );
   const stop = async () => void (await Promise.all(processes.map((each) => each.stop())));
-  releases.push(stop);
+  releases.defer(stop);
   await Promise.all(processes.map((each) => each.waitUntilOpen()));
   const waitForDelays = async (key: number) => {
     const delaysMs = (await Promise.all(processes.map((each) => each.waitForDelays(key)))).flat();

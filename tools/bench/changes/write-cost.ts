@@ -53,7 +53,7 @@ async function startVariant(
 ): Promise<BenchTarget> {
   const changes = hasLog ? { max_rows: maxRows } : false;
   const cluster = await BenchCluster.start(tarantool, directory, { ...settings, changes });
-  releases.push(() => cluster.stop());
+  releases.defer(() => cluster.stop());
   await cluster.addChanges(maxRows);
   const gateway = await startGateway({ cluster, directory, releases });
   const subscriber = hasSubscriber ? await subscribe(gateway.url, { cluster, directory, releases }) : null;

@@ -67,7 +67,7 @@ async function startLoadedNode(
   const declaration = await readFile(join(packageRoot, 'tools/bench/chat/declaration.yaml'), 'utf8');
   const settings = { ...asObject(parse(declaration)), names: ['instance001'], memoryBytes };
   const cluster = await BenchCluster.start(tarantool, directory, settings);
-  releases.push(() => cluster.stop());
+  releases.defer(() => cluster.stop());
   await insertTables(cluster, model.listTables(), signal);
   await writeOperations(cluster.configPath, customOperations);
   return cluster;

@@ -1,6 +1,5 @@
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import type { ClusterOptions } from '../harness/bench-cluster.js';
 import { gatewayName } from '../harness/bench-targets.js';
 import type { Output } from '../harness/compare.js';
@@ -83,16 +82,12 @@ async function runPart<T>(
   { tarantool, directory, terminal, signal }: ClusterOptions & Output,
   measure: (audience: Audience) => Promise<T>,
 ): Promise<T> {
-  const releases = new DisposeStack();
-  try {
-    const model = new ChatModel(messageCount);
-    const own = { tarantool, releases, directory: await mkdtemp(join(directory, 'part-')) };
-    const side = await terminal.showProgress(`Starting ${name}`, start(model, own));
-    const audience = new Audience(model, side, signal);
-    releases.push(() => audience.close());
-    await terminal.showProgress(`Opening the queries of ${userCount} users`, audience.open(userCount));
-    return await measure(audience);
-  } finally {
-    await releases.releaseAll();
-  }
+  await using releases = new AsyncDisposableStack();
+  const model = new ChatModel(messageCount);
+  const own = { tarantool, releases, directory: await mkdtemp(join(directory, 'part-')) };
+  const side = await terminal.showProgress(`Starting ${name}`, start(model, own));
+  const audience = new Audience(model, side, signal);
+  releases.defer(() => audience.close());
+  await terminal.showProgress(`Opening the queries of ${userCount} users`, audience.open(userCount));
+  return await measure(audience);
 }

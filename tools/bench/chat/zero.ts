@@ -144,7 +144,7 @@ async function startServer(
     logPath: join(directory, `${name}.log`),
   };
   const server = await startNode(command, await findParentDeathWrapper());
-  releases.push(async () => {
+  releases.defer(async () => {
     server.signal(stopSignal);
     await server.exited;
   });

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import type { TarantoolBinary } from '../../../src/node-setup/tarantool-binary.js';
 import { encodeList } from '../../../src/records/query/cursor.js';
 import { expiresIn } from '../../testkit/node-clock.js';
@@ -23,7 +22,7 @@ export interface ClusterOptions {
   /** For data and logs. */
   readonly directory: string;
   /** Stops what the measurement has started. */
-  readonly releases: DisposeStack;
+  readonly releases: AsyncDisposableStack;
 }
 
 interface NodeLogin {

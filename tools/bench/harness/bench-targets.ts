@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import { findParentDeathWrapper } from '../../../src/local/parent-death-signal.js';
 import { type NodeProcess, startNode } from '../../../src/local/node-process.js';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { findFreePorts } from '../../testkit/free-ports.js';
 import { waitFor } from '../../testkit/wait-for.js';
 import type { BenchCluster } from './bench-cluster.js';
@@ -69,7 +68,7 @@ export interface TargetOptions {
   /** For the logs of the servers. */
   readonly directory: string;
   /** Stops the targets. */
-  readonly releases: DisposeStack;
+  readonly releases: AsyncDisposableStack;
   /** A server is ready when it responds correctly to this request. Default: a read of an employee. */
   readonly probe?: CheckedRequest;
   readonly nodeFlags?: readonly string[];
@@ -108,7 +107,7 @@ async function startServers(
       logPath: join(directory, `${name.replaceAll(' ', '-')}.log`),
     };
     const server = await startNode(command, leash);
-    releases.push(async () => {
+    releases.defer(async () => {
       server.signal('SIGTERM');
       await server.exited;
     });
@@ -121,9 +120,9 @@ async function startServers(
   return targets;
 }
 
-export async function startLoadProcess(releases: DisposeStack): Promise<LoadProcess> {
+export async function startLoadProcess(releases: AsyncDisposableStack): Promise<LoadProcess> {
   const load = await LoadProcess.start(join(packageRoot, 'dist/tools/bench/harness/load-process.js'));
-  releases.push(() => load.stop());
+  releases.defer(() => load.stop());
   return load;
 }
 

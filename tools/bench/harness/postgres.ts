@@ -3,7 +3,6 @@ import { chown, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { OperatorError } from '../../../src/base/errors.js';
 import { type NodeProcess, startNode } from '../../../src/local/node-process.js';
 import { findParentDeathWrapper } from '../../../src/local/parent-death-signal.js';
@@ -23,7 +22,7 @@ export interface Postgres extends Instance {
 }
 
 interface PostgresOptions {
-  readonly releases: DisposeStack;
+  readonly releases: AsyncDisposableStack;
   /** Options of initdb. Default: the locale C. */
   readonly locale?: readonly string[];
   /** Options of the server. */
@@ -47,13 +46,13 @@ export async function startPostgres(programFolder: string, options: PostgresOpti
   const { releases } = options;
   // Outside the directory of the run, which only its owner can enter.
   const directory = await mkdtemp(join(tmpdir(), 'bench-postgres-'));
-  releases.push(() => rm(directory, { recursive: true, force: true }));
+  releases.defer(() => rm(directory, { recursive: true, force: true }));
   if (isRoot()) await chown(directory, unprivilegedId, unprivilegedId);
 
   const [port] = await findFreePorts(1);
   const instance = { programFolder, directory, port: String(port) };
   const server = await startServer(instance, options);
-  releases.push(async () => {
+  releases.defer(async () => {
     // The immediate shutdown, which does not wait for clients.
     server.signal('SIGQUIT');
     await server.exited;

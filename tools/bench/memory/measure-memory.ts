@@ -38,7 +38,7 @@ export async function measureMemory(
   if (tarantool.version.startsWith('2.')) throw new LoadError('--memory needs Tarantool 3');
   const starting = BenchCluster.start(tarantool, directory, { ...retention, spaces: memorySpaces });
   const cluster = await terminal.showProgress('Starting three nodes', starting);
-  releases.push(() => cluster.stop());
+  releases.defer(() => cluster.stop());
   const gateway = await startGateway({ cluster, directory, releases });
   const bench = { cluster, client: new GraphQLClient(gateway.url), signal };
   const tables = [

@@ -39,7 +39,7 @@ export async function startLoadedCluster(
     memoryBytes,
     spaces: await readSpaces(),
   });
-  releases.push(() => cluster.stop());
+  releases.defer(() => cluster.stop());
   for (const [space, rows] of generateTables()) await cluster.writeRows(space, rows.map(Object.values));
 
   const project = dirname(cluster.configPath);

@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import type { PrivateCluster } from '../../testkit/private-cluster.js';
 import { waitFor } from '../../testkit/wait-for.js';
 import type { ClusterOptions } from '../harness/bench-cluster.js';
@@ -39,10 +38,10 @@ export async function measureOrders(
   options: ClusterOptions,
   output: Output,
 ): Promise<string> {
-  const releases = new DisposeStack();
-  options.releases.push(() => releases.releaseAll());
+  const releases = new AsyncDisposableStack();
+  options.releases.defer(() => releases.disposeAsync());
   const comparison = await compareWithPeers(plan, { ...options, releases }, output);
-  await releases.releaseAll();
+  await releases.disposeAsync();
 
   const checking = checkFailovers(
     { ...options, directory: join(options.directory, 'failovers') },

@@ -45,7 +45,7 @@ export async function startPostgresPeer(script: string, options: ClusterOptions)
   // After a lost connection, the next query reports the error.
   client.on('error', () => {});
   await client.connect();
-  releases.push(() => client.end());
+  releases.defer(() => client.end());
 
   const password = randomUUID();
   await client.query(`alter user postgres password '${password}'`);
@@ -111,7 +111,7 @@ async function startServer(
     logPath: join(directory, `peer-${port}.log`),
   };
   const server = await startNode(command, await findParentDeathWrapper());
-  releases.push(async () => {
+  releases.defer(async () => {
     server.signal('SIGKILL');
     await server.exited;
   });

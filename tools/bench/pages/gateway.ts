@@ -47,7 +47,7 @@ export async function startLoadedGateway(
     `Starting three nodes of Tarantool ${tarantool.version}`,
     starting,
   );
-  releases.push(() => cluster.stop());
+  releases.defer(() => cluster.stop());
   await terminal.showProgress('Adding the rows', insertTables(cluster, tables, signal));
   await cluster.evaluate(advanceCommentIds);
   if (operations !== undefined) await writeOperations(cluster.configPath, operations);

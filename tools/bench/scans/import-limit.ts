@@ -1,4 +1,3 @@
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { BareCluster } from '../../testkit/bare-cluster.js';
 import type { Cell, GeneratedTable } from '../../testkit/generated-table.js';
 import type { ClusterOptions } from '../harness/bench-cluster.js';
@@ -43,8 +42,8 @@ const defineSpaces = `
 
 /** Resolves to the CPU time of all three nodes, in ms, after they have stopped. Needs Tarantool 3. */
 export async function measureImportLimit(options: ClusterOptions, orderCount: number): Promise<number> {
-  const releases = new DisposeStack();
-  options.releases.push(() => releases.releaseAll());
+  const releases = new AsyncDisposableStack();
+  options.releases.defer(() => releases.disposeAsync());
   const cluster = await BareCluster.start({ ...options, releases, memoryBytes });
   await cluster.leader.run(defineSpaces);
   const { customers, orders } = generateOrderTables(orderCount);
@@ -53,7 +52,7 @@ export async function measureImportLimit(options: ClusterOptions, orderCount: nu
   const cpuBeforeMs = await readTotalCpuMs(cluster.pids);
   await addRows(cluster, orders);
   const cpuMs = (await readTotalCpuMs(cluster.pids)) - cpuBeforeMs;
-  await releases.releaseAll();
+  await releases.disposeAsync();
   return cpuMs;
 }
 

@@ -1,4 +1,3 @@
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { writeTable } from '../../testkit/generated-table.js';
 import { GraphQLClient } from '../../testkit/graphql-client.js';
 import { releaseSpaces, runToEnd } from '../../testkit/project-commands.js';
@@ -31,7 +30,7 @@ const leadRoundsFactor = 100;
 const maxGrowth = 1.2;
 
 /** The part `firm`: derived fields and a tree, beside joins and recursive queries. Resolves to its report. */
-export async function measureFirm(run: Run, releases: DisposeStack): Promise<string> {
+export async function measureFirm(run: Run, releases: AsyncDisposableStack): Promise<string> {
   const { site, output } = run;
   const rowCount = Math.round(run.rows / 5);
   await output.terminal.showProgress('Importing the firm', loadFirm(run, rowCount));

@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { writeTable } from '../../testkit/generated-table.js';
 import { releaseSpaces, runToEnd } from '../../testkit/project-commands.js';
 import type { ClusterOptions } from '../harness/bench-cluster.js';
@@ -27,7 +26,7 @@ import { generateVariedQueries, generateVariedSpaces } from './varied-queries.js
 import { loadWideTable, wideQuestions } from './wide-table.js';
 
 /** Resolves to its report. `releases` stops what only this part needs. */
-type Part = (run: Run, releases: DisposeStack) => Promise<string>;
+type Part = (run: Run, releases: AsyncDisposableStack) => Promise<string>;
 
 const parts: Readonly<Record<PartName, Part>> = {
   peer: (run) => measureBesidePostgres(run, orderQuestions),
@@ -55,10 +54,10 @@ export async function measureScans(
   if (plan.parts.some((name) => name !== 'wide' && name !== 'firm'))
     reports.push(await output.terminal.showProgress('Importing the orders', measureImport(run)));
   for (const name of plan.parts) {
-    const releases = new DisposeStack();
-    options.releases.push(() => releases.releaseAll());
+    const releases = new AsyncDisposableStack();
+    options.releases.defer(() => releases.disposeAsync());
     reports.push(await parts[name](run, releases));
-    await releases.releaseAll();
+    await releases.disposeAsync();
   }
   return [...reports, '', 'The compared answers were equal.'].join('\n');
 }
@@ -92,7 +91,7 @@ async function measureBesidePostgres(
 
 async function measureGrowth(
   { site, askPostgres, rows, rounds, output }: Run,
-  releases: DisposeStack,
+  releases: AsyncDisposableStack,
 ): Promise<string> {
   const tenth = Math.round(rows / 10);
   const directory = join(site.directory, 'tenth');
@@ -107,7 +106,7 @@ async function measureGrowth(
 
 async function measureRule(
   { site, sql, askPostgres, rows, rounds, output }: Run,
-  releases: DisposeStack,
+  releases: AsyncDisposableStack,
 ): Promise<string> {
   await output.terminal.showProgress('Releasing the rules', releaseSpaces(site, spacesWithRules));
   const { memberships } = generateOrderTables(rows);

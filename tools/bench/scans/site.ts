@@ -51,7 +51,7 @@ export async function startSite(
     `Starting three nodes of Tarantool ${tarantool.version}`,
     starting,
   );
-  releases.push(() => cluster.stop());
+  releases.defer(() => cluster.stop());
   const { url } = await startGateway({ cluster, directory, releases }, gatewaySettings);
   return { cluster, directory, releases, url, signal, configPath: cluster.configPath };
 }

@@ -32,7 +32,7 @@ export async function startSqlSession({ releases }: ClusterOptions): Promise<Sql
   const server = await startPostgres(await findPostgres(process.env), { releases, locale, settings });
   const [program = '', ...args] = buildPsqlCommand(server);
   const psql = spawn(program, [...args, ...outputFormat], { env: { PATH: process.env['PATH'] } });
-  releases.push(() => void psql.kill());
+  releases.defer(() => void psql.kill());
   // After an exit of psql, `send` reports the reason.
   psql.stdin.on('error', () => {});
   const errors = text(psql.stderr);

@@ -41,7 +41,7 @@ export async function measureSize(plan: SizePlan, options: ClusterOptions, outpu
   try {
     const url = await startGateway(site, { releases, settings: { RATE_LIMIT: '0' } });
     const traffic = new Traffic(createWorkload(plan.rows), [url]);
-    releases.push(() => traffic.stop());
+    releases.defer(() => traffic.stop());
     return await runSteps(plan, site, traffic);
   } catch (error) {
     terminal.say(`The logs are in ${await keepLogs(site)}`);

@@ -41,7 +41,7 @@ export async function startSite(
   output: Output,
 ): Promise<Site> {
   const cluster = await PrivateCluster.start({ tarantool, directory, adjust: configure(rows, {}) });
-  releases.push(() => cluster.stop());
+  releases.defer(() => cluster.stop());
   await waitForSchema(cluster);
   return { ...output, cluster, rows, configPath: cluster.definition.path, commands: new Set() };
 }

@@ -1,7 +1,6 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { readClusterConfig } from '../../../src/config/cluster-config.js';
 import type { NodeProcess } from '../../../src/local/node-process.js';
 import { DirectConnections, findLeader } from '../../testkit/direct-connections.js';
@@ -146,8 +145,8 @@ export class StartedProject {
     return join(this.#options.directory, 'config.yaml');
   }
 
-  #releaseWith(releases: DisposeStack): void {
-    releases.push(async () => {
+  #releaseWith(releases: AsyncDisposableStack): void {
+    releases.defer(async () => {
       this.#connections?.stop();
       await this.stop();
     });

@@ -64,7 +64,7 @@ export async function measureTasks(
   const { terminal } = output;
   const starting = BenchCluster.start(options.tarantool, options.directory, { memoryBytes });
   const cluster = await terminal.showProgress('Starting three nodes', starting);
-  options.releases.push(() => cluster.stop());
+  options.releases.defer(() => cluster.stop());
   await writeOperations(cluster.configPath, operations);
   const gateway = await startGateway({ ...options, cluster });
   const setting = { cluster, gateway, plan, output };

@@ -114,7 +114,7 @@ async function startOwnBank({ tarantool, directory, releases }: ClusterOptions):
     names: ['instance001'],
     spaces: { accounts },
   });
-  releases.push(() => cluster.stop());
+  releases.defer(() => cluster.stop());
   await cluster.addRows('accounts', accountCount, `{id, ${firstBalance}}`);
   await writeOperations(cluster.configPath, operations);
 

@@ -87,7 +87,7 @@ export async function measureLeaderCost(
 
 async function startOwnSides({ tarantool, directory, releases }: ClusterOptions): Promise<Side[]> {
   const cluster = await BenchCluster.start(tarantool, directory, { spaces });
-  releases.push(() => cluster.stop());
+  releases.defer(() => cluster.stop());
   for (const space of Object.keys(spaces)) await cluster.addRows(space, rowCount, `{id, '${owner}', 0}`);
 
   const tokens = new Tokens();

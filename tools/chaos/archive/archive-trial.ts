@@ -1,4 +1,3 @@
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { getErrorMessage } from '../../../src/base/errors.js';
 import {
   type ArchiveSite,
@@ -35,7 +34,7 @@ interface TrialOptions {
   readonly client: GraphQLClient;
   readonly seed: number;
   readonly signal: AbortSignal;
-  readonly releases: DisposeStack;
+  readonly releases: AsyncDisposableStack;
 }
 
 export interface ArchiveOutcome {
@@ -65,7 +64,7 @@ export class ArchiveTrial {
   static async start({ cluster, client, seed, signal, releases }: TrialOptions): Promise<ArchiveTrial> {
     const clients = new LedgerClients(client);
     clients.start();
-    releases.push(() => clients.stop());
+    releases.defer(() => clients.stop());
 
     const site = {
       configPath: cluster.definition.path,
@@ -74,7 +73,7 @@ export class ArchiveTrial {
     };
     const process = await startArchive(site);
     const archive = new KilledArchive(site, process);
-    releases.push(() => archive.stop());
+    releases.defer(() => archive.stop());
     const baseTimeMs = await waitForBase(process, signal);
     return new ArchiveTrial({ cluster, seed, site, archive, clients, baseTimeMs });
   }

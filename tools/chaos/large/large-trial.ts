@@ -1,6 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import type { PrivateCluster } from '../../testkit/private-cluster.js';
 import { startGateway } from '../../testkit/project-commands.js';
 import { SeededRandom } from '../../testkit/random.js';
@@ -33,7 +32,7 @@ const readReceipts = `
 interface TrialOptions {
   readonly cluster: PrivateCluster;
   readonly seed: number;
-  readonly releases: DisposeStack;
+  readonly releases: AsyncDisposableStack;
 }
 
 /** Sends the largest writes during the faults. Their gateway has its own process, so that it does not stall the proxies of the links. */

@@ -1,5 +1,4 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { GraphQLClient } from '../../testkit/graphql-client.js';
 import { Subscriber } from '../../testkit/subscriber.js';
 import { waitFor } from '../../testkit/wait-for.js';
@@ -55,13 +54,16 @@ export const haveResults = (liveQueries: Scene['liveQueries']): boolean =>
   liveQueries.every(({ events }) => events.length > 0);
 
 /** Opens live queries, each on its own socket. Their filters differ, so that they share no run. */
-export async function openLiveQueries({ urls }: Site, releases: DisposeStack): Promise<Scene['liveQueries']> {
+export async function openLiveQueries(
+  { urls }: Site,
+  releases: AsyncDisposableStack,
+): Promise<Scene['liveQueries']> {
   const query =
     'query ($min: Int!) @live { employees(filter: { salary: { gte: $min } }) { nodes { name } } }';
   const liveQueries = Array.from({ length: liveQueryCount }, (_, index) =>
     Subscriber.live(index % 2 === 0 ? urls : urls.toReversed(), query, { min: index }),
   );
-  releases.push(async () => {
+  releases.defer(async () => {
     await Promise.all(liveQueries.map((liveQuery) => liveQuery.stop()));
   });
   await waitFor('all live queries have a result', () => haveResults(liveQueries), {

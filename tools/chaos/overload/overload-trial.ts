@@ -1,5 +1,4 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { percentile } from '../../testkit/percentile.js';
 import type { Check } from '../checks/check.js';
 import { checkNodeErrors } from '../checks/check-node-errors.js';
@@ -39,23 +38,19 @@ const toLimitMs = (usualMs: number): number => 2 * usualMs + 100;
 /** `npm run chaos -- --overload`. The signal ends the run after the current case. Rejects if the cluster cannot be prepared or read. */
 export async function runOverloadTrial(plan: OverloadPlan, options: TrialOptions): Promise<readonly Check[]> {
   const { terminal, tarantool, signal } = options;
-  const releases = new DisposeStack();
-  try {
-    const starting = startSite({ ...options, releases });
-    const site = await terminal.showProgress(
-      `Starting three nodes of Tarantool ${tarantool.version}`,
-      starting,
-    );
-    const liveQueries = plan.disturbances.includes('reconnect') ? await openLiveQueries(site, releases) : [];
-    const checks: Check[] = [];
-    for (const name of plan.workloads) {
-      if (!signal.aborted)
-        checks.push(...(await tryWorkload(name, { ...options, ...site, plan, liveQueries })));
-    }
-    return [...checks, await checkNodeErrors(site.cluster)];
-  } finally {
-    await releases.releaseAll();
+  await using releases = new AsyncDisposableStack();
+  const starting = startSite({ ...options, releases });
+  const site = await terminal.showProgress(
+    `Starting three nodes of Tarantool ${tarantool.version}`,
+    starting,
+  );
+  const liveQueries = plan.disturbances.includes('reconnect') ? await openLiveQueries(site, releases) : [];
+  const checks: Check[] = [];
+  for (const name of plan.workloads) {
+    if (!signal.aborted)
+      checks.push(...(await tryWorkload(name, { ...options, ...site, plan, liveQueries })));
   }
+  return [...checks, await checkNodeErrors(site.cluster)];
 }
 
 async function tryWorkload(name: WorkloadName, trial: Trial): Promise<readonly Check[]> {

@@ -22,7 +22,7 @@ const adjust: Adjust = (config) => {
 
 export async function startSite({ tarantool, directory, releases, signal }: SiteOptions): Promise<Site> {
   const cluster = await PrivateCluster.start({ tarantool, directory, adjust });
-  releases.push(() => cluster.stop());
+  releases.defer(() => cluster.stop());
   await waitForSchema(cluster);
   const project = { configPath: cluster.definition.path, signal };
   await writeOperations(project.configPath, overloadOperations);

@@ -1,4 +1,3 @@
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import type { ReplicaSetView } from '../../../src/replicaset/view.js';
 import type { GatewayService } from './gateway-service.js';
 import { ServiceProcess, toOwnTime, toSystemTime } from './messages.js';
@@ -16,12 +15,12 @@ export class SeparateGateway {
   /** Resolves when the gateway accepts requests. */
   static async start(
     options: Parameters<GatewayService['start']>[0],
-    releases: DisposeStack,
+    releases: AsyncDisposableStack,
   ): Promise<SeparateGateway> {
     const process = new ServiceProcess<GatewayService>('gateway-service.js');
-    releases.push(() => process.kill());
+    releases.defer(() => process.kill());
     // A failure would hide the error that has ended the run.
-    releases.push(() => process.call('stop').catch(() => undefined));
+    releases.defer(() => process.call('stop').catch(() => undefined));
     return new SeparateGateway(process, await process.call('start', options));
   }
 

@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import type { EmployeesApi } from '../../testkit/employees-api.js';
 import { waitFor } from '../../testkit/wait-for.js';
 import { checkCounters } from '../checks/check-counters.js';
@@ -20,7 +19,7 @@ interface WriterSite {
   readonly requestTimeoutMs: number;
   /** Adds and reads the row of the writer. */
   readonly api: EmployeesApi;
-  readonly releases: DisposeStack;
+  readonly releases: AsyncDisposableStack;
 }
 
 const name = 'timed writer';
@@ -45,7 +44,7 @@ export class TimedWriter {
       throw new Error(`The row of the ${name} could not be added`);
 
     const writer = new TimedWriter(api, added.value);
-    releases.push(() => writer.#process.kill());
+    releases.defer(() => writer.#process.kill());
     await writer.#process.call('start', { url, requestTimeoutMs, id: added.value });
     return writer;
   }

@@ -1,5 +1,4 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
 import type { Terminal } from '../../../src/base/terminal.js';
 import { percentile } from '../../testkit/percentile.js';
 import { SeededRandom } from '../../testkit/random.js';
@@ -35,18 +34,11 @@ const maxProblems = 100;
 /** `npm run chaos -- --scans`. The signal ends the run early. Rejects only if the cluster cannot be prepared. */
 export async function runScanTrial(plan: ScanPlan, options: TrialOptions): Promise<readonly Check[]> {
   const { terminal, tarantool } = options;
-  const releases = new DisposeStack();
-  try {
-    const starting = startSite(Math.ceil(plan.rows / itemsPerOwner), { ...options, releases });
-    const site = await terminal.showProgress(
-      `Filling two shards of Tarantool ${tarantool.version}`,
-      starting,
-    );
-    const checks = await terminal.showProgress('Scanning', runActivities(site, { ...plan, terminal }));
-    return [...checks, await checkNodeErrors(site.cluster)];
-  } finally {
-    await releases.releaseAll();
-  }
+  await using releases = new AsyncDisposableStack();
+  const starting = startSite(Math.ceil(plan.rows / itemsPerOwner), { ...options, releases });
+  const site = await terminal.showProgress(`Filling two shards of Tarantool ${tarantool.version}`, starting);
+  const checks = await terminal.showProgress('Scanning', runActivities(site, { ...plan, terminal }));
+  return [...checks, await checkNodeErrors(site.cluster)];
 }
 
 function listActivities(site: Site, seed: number): readonly Activity[] {

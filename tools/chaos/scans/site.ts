@@ -52,7 +52,7 @@ export async function startSite(
   { tarantool, directory, releases, signal }: SiteOptions,
 ): Promise<Site> {
   const cluster = await PrivateCluster.prepare({ tarantool, directory, names, adjust });
-  releases.push(() => cluster.stop());
+  releases.defer(() => cluster.stop());
   await startShardNodes(cluster, names);
   for (const shard of shards) {
     const leader = await waitForShardLeader(cluster, shard);

@@ -2,7 +2,6 @@ import { once } from 'node:events';
 import { copyFile, mkdir } from 'node:fs/promises';
 import { createServer, type RequestListener } from 'node:http';
 import { join } from 'node:path';
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import { findFreePorts } from '../../testkit/free-ports.js';
 import type { PrivateCluster } from '../../testkit/private-cluster.js';
 import { writeOperations } from '../../testkit/private-config.js';
@@ -14,7 +13,7 @@ const mutationTimeoutMs = 1_000;
 export interface TrialOptions {
   readonly cluster: PrivateCluster;
   readonly seed: number;
-  readonly releases: DisposeStack;
+  readonly releases: AsyncDisposableStack;
   /** Further variables of the gateways. */
   readonly environment: Readonly<Record<string, string>>;
 }
@@ -39,7 +38,7 @@ export async function startTaskProject(
 
   const [receiverPort = 0, ...ports] = await findFreePorts(1 + gatewayCount);
   const server = createServer(receive);
-  releases.push(() => {
+  releases.defer(() => {
     server.closeAllConnections();
     server.close();
   });
@@ -48,7 +47,7 @@ export async function startTaskProject(
   const receiverUrl = `http://127.0.0.1:${receiverPort}`;
   const gateways = ports.map((port) => new KilledGateway({ project, port, receiverUrl, environment }));
   for (const gateway of gateways) {
-    releases.push(() => gateway.stop());
+    releases.defer(() => gateway.stop());
     await gateway.start();
   }
   return gateways;

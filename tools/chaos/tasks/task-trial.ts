@@ -36,7 +36,7 @@ export class TaskTrial {
       gatewayCount: 2,
     };
     this.#gateways = await startTaskProject(project, this.#options);
-    this.#options.releases.push(() => this.#released.abort());
+    this.#options.releases.defer(() => this.#released.abort());
     this.#clients = Promise.all(Array.from({ length: clientCount }, () => this.#runClient()));
   }
 

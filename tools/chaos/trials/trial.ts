@@ -1,4 +1,3 @@
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
 import type { Terminal } from '../../../src/base/terminal.js';
 import type { TarantoolBinary } from '../../../src/node-setup/tarantool-binary.js';
 
@@ -7,7 +6,7 @@ import type { TarantoolBinary } from '../../../src/node-setup/tarantool-binary.j
 export interface SiteOptions {
   readonly tarantool: TarantoolBinary;
   readonly directory: string;
-  readonly releases: DisposeStack;
+  readonly releases: AsyncDisposableStack;
   readonly signal: AbortSignal;
 }
 

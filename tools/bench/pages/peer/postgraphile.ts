@@ -48,7 +48,7 @@ export async function startPeer(
     logPath,
   };
   const server = await startNode(command, await findParentDeathWrapper());
-  releases.push(async () => {
+  releases.defer(async () => {
     server.signal('SIGKILL');
     await server.exited;
   });

@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { DisposeStack } from '../../../../src/base/dispose-stack.js';
 import { packageRoot } from '../../../../src/base/package-root.js';
 import { runPsql, startPostgres } from '../../harness/postgres.js';
 import { generateTables, usualOrgCount } from '../dataset.js';
@@ -9,7 +8,7 @@ import { generateTables, usualOrgCount } from '../dataset.js';
 /** Starts a private PostgreSQL, and resolves when it has the rows of the pages. */
 export async function startLoadedPostgres(
   programFolder: string,
-  releases: DisposeStack,
+  releases: AsyncDisposableStack,
 ): Promise<{ readonly pid: number; readonly url: string }> {
   const server = await startPostgres(programFolder, { releases });
   for (const table of generateTables(usualOrgCount))
