@@ -1,33 +1,26 @@
 /*
- * Reads JSON whose keys have escapes, which `JSON.parse` of Node.js 24 and 26 can misread (https://github.com/nodejs/node/issues/63785).
+ * Reads JSON whose keys have escapes, which `JSON.parse` of some releases of V8 can misread (https://github.com/nodejs/node/issues/63785).
  *
  * V8 looks for a key among those that earlier objects had at the same position, whether or not they came from JSON. It compares them with
  * the first characters of the key's source, as many as the decoded key has, and does not decode these. After an object with the key
  * `gr\u0`, the source `gr\u00f6\u00dfe` (five characters, decoded) therefore gives that key. The compared characters include the first
  * backslash, so a result is right unless one of its keys has a backslash.
- *
- * The gateway shares this file: src/base/json-parse-repair.ts.
  */
-
-/** The source text of each string, number, boolean and null, by its parent and its key. */
-export type JsonSources = Map<object, ReadonlyMap<string, string>>;
 
 /** An array or object whose closing bracket has not been reached. */
 interface OpenValue {
-  /** Null for the object that holds the value of the whole text. */
+  /** Null for the array that holds the value of the whole text. */
   readonly parent: OpenValue | null;
   /** The keys that have been read; null for an array. */
   readonly keys: string[] | null;
   readonly values: unknown[];
-  /** The source text of the values by key; null if the caller wants no sources. */
-  readonly sources: Map<string, string> | null;
 }
 
-/** Returns what `parse` should return for the text, and throws its errors. */
-export function parseJsonExactly(text: string, parse = JSON.parse): ReturnType<JSON['parse']> {
-  const value: unknown = parse(text);
+/** Returns what `JSON.parse` should return for the text, and throws its errors. */
+export function parseJsonExactly(text: string): ReturnType<JSON['parse']> {
+  const value: unknown = JSON.parse(text);
   const canBeMisread = text.includes('\\') && hasKeyWithBackslash(value);
-  return canBeMisread ? Reflect.get(buildJsonRoot(text), '') : value;
+  return canBeMisread ? buildJsonValue(text) : value;
 }
 
 function hasKeyWithBackslash(root: unknown): boolean {
@@ -50,30 +43,17 @@ function hasKeyWithBackslash(root: unknown): boolean {
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null;
 
-/**
- * Builds the value of a valid JSON text, and fills `sources`. Returns an object with that value as its property `''`, which is the
- * first parent that a reviver sees. `JSON.parse` decodes only single tokens here. Nesting needs no recursion, so any depth works.
- */
-export function buildJsonRoot(text: string, sources?: JsonSources): object {
-  function open(parent: OpenValue | null, keys: string[] | null): OpenValue {
-    return { parent, keys, values: [], sources: sources === undefined ? null : new Map() };
-  }
-
-  function close({ keys, values, sources: ownSources }: OpenValue): object {
-    // Unlike an assignment, `fromEntries` makes an ordinary property of `__proto__`.
-    const value = keys === null ? values : Object.fromEntries(keys.map((key, index) => [key, values[index]]));
-    if (ownSources !== null) sources?.set(value, ownSources);
-    return value;
-  }
-
-  let current = open(null, ['']);
+/** Builds the value of a valid JSON text. `JSON.parse` decodes only single tokens here. Nesting needs no recursion, so any depth works. */
+export function buildJsonValue(text: string): unknown {
+  const root: OpenValue = { parent: null, keys: null, values: [] };
+  let current = root;
   let position = 0;
   while (position < text.length) {
     const character = text.charAt(position);
     const { parent } = current;
     let end = position + 1;
     if (character === '{' || character === '[') {
-      current = open(current, character === '{' ? [] : null);
+      current = { parent: current, keys: character === '{' ? [] : null, values: [] };
     } else if (parent !== null && (character === '}' || character === ']')) {
       parent.values.push(close(current));
       current = parent;
@@ -83,16 +63,19 @@ export function buildJsonRoot(text: string, sources?: JsonSources): object {
     }
     position = end;
   }
-  return close(current);
+  return root.values[0];
 }
 
+/** Unlike an assignment, `fromEntries` makes an ordinary property of `__proto__`. */
+const close = ({ keys, values }: OpenValue): object =>
+  keys === null ? values : Object.fromEntries(keys.map((key, index) => [key, values[index]]));
+
 /** Adds a string, number, boolean or null: as a key if an object waits for one, and otherwise as a value. */
-function addToken({ keys, values, sources }: OpenValue, token: string): void {
+function addToken({ keys, values }: OpenValue, token: string): void {
   if (keys?.length === values.length) {
     keys.push(JSON.parse(token));
     return;
   }
-  sources?.set(keys?.at(-1) ?? String(values.length), token);
   // `Number` is several times as fast, and gives NaN for the other tokens.
   const number = Number(token);
   values.push(Number.isNaN(number) ? JSON.parse(token) : number);

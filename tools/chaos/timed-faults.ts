@@ -43,7 +43,7 @@ async function subscribeToLeadership({ client, releases }: FaultSite): Promise<U
     await running;
     return subscriber.subscriptions.flat();
   };
-  releases.push(async () => void (await unsubscribe()));
+  releases.defer(async () => void (await unsubscribe()));
   await waitFor('the subscriber has its first event', () => subscriber.subscriptions.flat().length > 0);
   return unsubscribe;
 }

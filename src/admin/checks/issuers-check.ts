@@ -41,8 +41,7 @@ function checkKeys({ settings, jwks }: IssuerFacts): readonly CheckVerdict[] {
   const problem = mustBeBound ? describeUnboundKeys(jwks) : null;
   if (problem !== null) return [error(problem, keyBindingAdvice)];
 
-  const keys = jwks.filter((key) => key['use'] !== 'enc');
-  const keyless = settings.jwtIssuer.filter((issuer) => !keys.some((key) => canSignFor(key, issuer)));
+  const keyless = settings.jwtIssuer.filter((issuer) => !jwks.some((key) => canSignFor(key, issuer)));
   if (keyless.length === 0) return [];
   return [
     warning(`no key verifies tokens of ${keyless.join(', ')}`, 'compare "iss" of the keys with JWT_ISSUER'),

@@ -71,13 +71,9 @@ export async function readGroups(
   const listSelectedFields = (kind: TotalKind) => pickFields(space, kind, options[kind] ?? []);
   const orderBy = toGroupOrderBy(space, listSortValues(options));
   const args = { by: keys.map(({ name }) => name), timeZone, orderBy, first, offset };
-  const parsing = parseGroupsRequest(args, { space, keys, listSelectedFields });
-
-  // The code can write while the offsets of a time zone are loaded.
-  const storeAtCall = store.withoutLaterWrites();
-  const request = parsing instanceof Promise ? await parsing : parsing;
+  const request = parseGroupsRequest(args, { space, keys, listSelectedFields });
   const { grouping } = request;
-  const groups = await storeAtCall.read({ kind: 'groups', space, filter, mode: leaderMode, grouping });
+  const groups = await store.read({ kind: 'groups', space, filter, mode: leaderMode, grouping });
 
   // Every group has `sum`, even if it is empty.
   const kinds = totalKinds.filter((kind) => kind === 'sum' || options[kind] != null);

@@ -14,7 +14,8 @@ import {
   type NamedGroupKey,
   type TotalKind,
 } from '../query/grouping.js';
-import { loadTimeZoneOffsets, utcOffsets } from '../values/periods.js';
+import { utcOffsets } from '../values/periods.js';
+import { findTimeZoneOffsets } from '../values/zone-offsets.js';
 
 /* Parses the arguments of an aggregation, for the GraphQL field `groups` and for `db.groups` of custom code. */
 
@@ -46,11 +47,8 @@ export interface GroupsRequest {
   readonly first: number | null;
 }
 
-/** Validates the arguments. Returns a promise only if the offsets of a time zone are needed. @throws BadInputError */
-export function parseGroupsRequest(
-  args: GroupsArgs,
-  scope: GroupsScope,
-): GroupsRequest | Promise<GroupsRequest> {
+/** Validates the arguments. @throws BadInputError */
+export function parseGroupsRequest(args: GroupsArgs, scope: GroupsScope): GroupsRequest {
   const { first = null } = args;
   if (first !== null && (first < 1 || first > maxReturnedGroups))
     throw new BadInputError('first', `must be from 1 to ${maxReturnedGroups}`);
@@ -59,7 +57,7 @@ export function parseGroupsRequest(
 
   const by = parseGroupKeys(args.by ?? [], scope.keys);
   const order = parseGroupOrder(scope.space, args.orderBy, by);
-  const zoneOffsets = loadTimeZoneOffsets(args.timeZone?.trim() ?? 'UTC');
+  const zoneOffsets = findTimeZoneOffsets(args.timeZone?.trim() ?? 'UTC');
   if (zoneOffsets === null)
     throw new BadInputError(
       'timeZone',
@@ -71,14 +69,10 @@ export function parseGroupsRequest(
     sum: listAggregatedFields(['sum', 'average'], order, scope),
     min: listAggregatedFields(['min'], order, scope),
     max: listAggregatedFields(['max'], order, scope),
-    // The time zone matters only for periods. If the rows are grouped by those, its offsets replace these below.
-    offsets: utcOffsets,
+    // The time zone matters only for periods.
+    offsets: by.some(({ period }) => period !== null) ? zoneOffsets : utcOffsets,
   };
-  const request = { grouping, order, offset, first };
-
-  const isGroupedByPeriod = by.some(({ period }) => period !== null);
-  if (!isGroupedByPeriod) return request;
-  return zoneOffsets.then((offsets) => ({ ...request, grouping: { ...grouping, offsets } }));
+  return { grouping, order, offset, first };
 }
 
 /** Returns the requested range of groups, in the requested order. */

@@ -60,12 +60,8 @@ function buildGroupsMember(space: Space): SchemaMember {
       listSelectedFields: (kind) => listSelectedFields(space, kind, info),
     }),
   );
-  const resolve = (page: RowConnection, args: GroupsArgs, _context: unknown, info: GraphQLResolveInfo) => {
-    const request = getRequest(args, info);
-    return request instanceof Promise
-      ? request.then((loaded) => readGroups(page, loaded))
-      : readGroups(page, request);
-  };
+  const resolve = (page: RowConnection, args: GroupsArgs, _context: unknown, info: GraphQLResolveInfo) =>
+    readGroups(page, getRequest(args, info));
   return { cost, resolve };
 }
 

@@ -46,13 +46,11 @@ export interface StoreOperation extends ReplicaSetRequestOptions {
   /** Serves all reads of custom code that can write. */
   readonly transaction?: {
     readonly steps: readonly WriteStep[];
-    read<Kind extends ReadKind>(read: Read<Kind>, stepCount?: number): Promise<ReadResults[Kind]>;
-    readUnchecked<Kind extends ReadKind>(read: Read<Kind>, stepCount?: number): Promise<ReadResults[Kind]>;
+    read<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults[Kind]>;
+    readUnchecked<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults[Kind]>;
   };
   /** True for the reads of serializable code whose results may change before its end. */
   readonly isUnchecked?: boolean;
-  /** The number of the transaction's steps that reads follow. By default, all so far. */
-  readonly stepCount?: number;
   /** Receives the ends of the change logs from each reply to a read whose mode has `logs`. Set by live queries. */
   readonly onStamp?: (shard: string, stamp: LogEndStamp) => void;
   /** Takes the place of the shared cache of requests. Set by live queries, which repeat theirs in each run. */

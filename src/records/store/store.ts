@@ -189,13 +189,6 @@ export class Store {
     return this.during({ ...this.#operation, isUnchecked: true });
   }
 
-  /** Returns a store whose reads do not see the steps that its transaction gets from now on. */
-  withoutLaterWrites(): Store {
-    const { transaction } = this.#operation;
-    if (transaction === undefined) return this;
-    return this.during({ ...this.#operation, stepCount: transaction.steps.length });
-  }
-
   /** Returns a store that bypasses the rules of all spaces, or of some. Its errors can reach the caller, so they still name no hidden row. */
   withAllRows(bypass: Bypass = 'all'): Store {
     const access = this.#access;
@@ -306,11 +299,9 @@ export class Store {
     read: Read<Kind>,
     operation: StoreOperation,
   ): Promise<ReadResults[Kind]> {
-    const { transaction, stepCount, isUnchecked } = operation;
+    const { transaction, isUnchecked } = operation;
     if (transaction === undefined) return this.#services.reader.read(read, operation);
-    return isUnchecked === true
-      ? transaction.readUnchecked(read, stepCount)
-      : transaction.read(read, stepCount);
+    return isUnchecked === true ? transaction.readUnchecked(read) : transaction.read(read);
   }
 
   /** True if a rule can hide a field of the space from the caller. */

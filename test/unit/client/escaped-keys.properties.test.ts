@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { buildJsonRoot, parseJsonExactly } from '../../../src/client/escaped-keys.js';
+import { buildJsonValue, parseJsonExactly } from '../../../src/client/escaped-keys.js';
 
 /* Node.js lacks the bug that browsers have, so these tests show that the client's repair changes no result. */
 
@@ -54,7 +54,7 @@ function toEntries(value: unknown): unknown {
 
 test('each text gives its value, whichever keys were read before', async () => {
   const property = fc.property(samples, ({ text, value }) => {
-    const results = [parseJsonExactly(text), Reflect.get(buildJsonRoot(text), '')];
+    const results = [parseJsonExactly(text), buildJsonValue(text)];
     expect(results.map(toEntries)).toEqual([value, value].map(toEntries));
   });
   await fc.assert(property, { numRuns: 1_000 });

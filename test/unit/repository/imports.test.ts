@@ -132,12 +132,7 @@ test('each library is known only to its folders', () => {
 
 test('a gateway starts without the tables for transliteration', () => {
   const eagerImports = imports.filter(({ isType, isLazy }) => !isType && !isLazy);
-  const loaded = new Set([
-    'src/cli/employee-gateway.ts',
-    'src/cli/start.ts',
-    'src/cli/serve.ts',
-    'src/gateway.ts',
-  ]);
+  const loaded = new Set(['src/cli/main.ts', 'src/cli/start.ts', 'src/cli/serve.ts', 'src/gateway.ts']);
   for (const importer of loaded) {
     for (const { target } of eagerImports.filter(({ file }) => file === importer)) loaded.add(target);
   }

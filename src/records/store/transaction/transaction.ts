@@ -240,17 +240,18 @@ export class StoreTransaction {
     return Object.assign(write, { transaction });
   }
 
-  /** Serves a read that already has the rule of the caller. The read follows `stepCount` steps: by default, all so far. */
-  read<Kind extends ReadKind>(read: Read<Kind>, stepCount?: number): Promise<ReadResults[Kind]>;
-  read(read: Read, stepCount = this.steps.length): Promise<ReadResults[ReadKind]> {
+  /** Serves a read that already has the rule of the caller. The read follows all steps so far. */
+  read<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults[Kind]>;
+  read(read: Read): Promise<ReadResults[ReadKind]> {
+    const stepCount = this.steps.length;
     const serve = () => this.#serve(read, stepCount);
     return this.#readAhead === null ? serve() : this.#readAhead.track(read, serve);
   }
 
   /** Like `read`, but logs nothing for the commit, unless the steps can change the result: the code then sees what it will store. */
-  readUnchecked<Kind extends ReadKind>(read: Read<Kind>, stepCount?: number): Promise<ReadResults[Kind]>;
-  async readUnchecked(read: Read, stepCount = this.steps.length): Promise<ReadResults[ReadKind]> {
-    if (this.#failure !== null || this.#canStepsChange(read, stepCount)) return this.read(read, stepCount);
+  readUnchecked<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults[Kind]>;
+  async readUnchecked(read: Read): Promise<ReadResults[ReadKind]> {
+    if (this.#failure !== null || this.#canStepsChange(read, this.steps.length)) return this.read(read);
     const { services, operation } = this.#scope;
     const result = await services.reader.read(read, operation);
     this.#readRows.add(read, result);
