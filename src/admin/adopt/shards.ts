@@ -31,7 +31,7 @@ const createMissingShardError = (reason: string, user: string): OperatorError =>
     `give the addresses of all storages; ${describeVshardGrants(user)}`,
   ]);
 
-/** With an older vshard, our Lua role neither creates nor moves buckets. */
+/** With an older vshard, a node with our Lua role does not start: catalog/vshard_version.lua. */
 const minVshardVersion = '0.1.41';
 
 /**

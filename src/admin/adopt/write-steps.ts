@@ -44,7 +44,7 @@ function listPreparationSteps(
 
   if (nodes.some(({ storage }) => storage?.isOutdated)) {
     steps.push([
-      'Upgrade to vshard 0.1.41 or later. With an earlier one, the roles serve the rows, but no buckets are created or moved.',
+      'Upgrade to vshard 0.1.41 or later. With an earlier one, a node with the roles does not start.',
     ]);
   }
 

@@ -20,7 +20,10 @@ export const optionChecks: Readonly<Record<string, DeploymentCheck<OptionFacts>>
     rule: 'Tarantool knows the name of every option in `config.yaml`.',
     run: ({ cluster, versions }) => {
       const problems = checkOptions(cluster, versions);
-      return problems.length > 0 ? problems : ok('all names are known');
+      if (problems.length > 0) return problems;
+      return ok(
+        versions.length > 0 ? 'all names are known' : 'all names are known; no version of a node examined',
+      );
     },
   },
 };

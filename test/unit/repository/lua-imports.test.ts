@@ -77,3 +77,8 @@ test('no text is joined with the byte 255, at which LuaJIT of Tarantool 2.6 cras
   const joins = /\.\. ?'\\(255|xff)'|'\\(255|xff)' ?\.\./i;
   expect(files.filter((file) => joins.test(readFileSync(application + file, 'utf8')))).toEqual([]);
 });
+
+test('only transaction_end.lua uses the triggers of a rollback, which also run for a savepoint', () => {
+  const users = files.filter((file) => readFileSync(application + file, 'utf8').includes('box.on_rollback'));
+  expect(users).toEqual(['replicaset/transaction_end.lua']);
+});

@@ -1,4 +1,4 @@
--- The releases of Tarantool 3 with which this application runs. src/config/options/versions.ts has the same numbers.
+-- The releases of Tarantool 3 with which this application runs. src/config/options/versions.ts has the same minimum.
 local tarantool_versions = {
     -- Older releases can lose rows in a snapshot or a join, crash in a trigger, or miss a conflict of transactions.
     MINIMUM = '3.8.3',

@@ -6,6 +6,7 @@ local fibers = require('replicaset.fibers')
 
 -- Seconds. Tarantool 2.6 does not report acknowledgements of followers, so they are polled while a write waits.
 local POLL_INTERVAL = 0.0003
+local transaction_end = require('replicaset.transaction_end')
 
 local commitment = {}
 
@@ -50,8 +51,7 @@ function commitment.watch_open_transaction(has_rows)
         end
     end
     watched[transaction] = true
-    box.on_commit(function() finish(1, 0) end)
-    box.on_rollback(function() finish(0, 1) end)
+    transaction_end.listen({on_commit = function() finish(1, 0) end, on_rollback = function() finish(0, 1) end})
 end
 
 -- The transaction of another fiber has rows only while it waits for the log. Any other yield has undone them, but it can

@@ -3,7 +3,11 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '../../../../src/base/package-root.js';
-import { isBelowMinTarantool, upgradeTarantoolAdvice } from '../../../../src/config/options/versions.js';
+import {
+  isBelowMinTarantool,
+  minTarantoolVersion,
+  upgradeTarantoolAdvice,
+} from '../../../../src/config/options/versions.js';
 import { createProject, threeHosts } from './project.js';
 
 test.for([
@@ -68,4 +72,13 @@ test.for([
 ] as const)('a host refuses Node.js %s: %s', async ([nodeJs, isRefused]) => {
   const complaint = await checkHost({ nodeJs, tarantool: '3.10.0' }, 'employee-gateway');
   expect(complaint.includes('Install Node.js 26.15 or later')).toBe(isRefused);
+});
+
+test('the nodes have the same floor as the commands, and are tested with the image of a deployment', async () => {
+  const read = (path: string) => readFile(join(packageRoot, path), 'utf8');
+  const versions = await read('cluster/instances.enabled/employees/replicaset/tarantool_versions.lua');
+  expect(versions).toContain(`MINIMUM = '${minTarantoolVersion}'`);
+  const tested = /TESTED = '([\d.]+)'/.exec(versions)?.[1];
+  for (const path of ['deploy/Dockerfile', '.devcontainer/Dockerfile', '.github/workflows/ci.yml'])
+    expect(await read(path), path).toContain(`tarantool/tarantool:${tested}`);
 });

@@ -105,6 +105,7 @@ end
 
 -- Replaces the first box.cfg().
 local function start(options)
+    require('records.catalog.vshard_version').assert_supported((configured_options.sharding or {}).roles)
     local founding_permit = require('replicaset.founding_permit')
     local memory_limit = require('replicaset.memory_limit')
     -- The leader must know the limit of a starting node, too: records/rebuild/obstacles.lua.

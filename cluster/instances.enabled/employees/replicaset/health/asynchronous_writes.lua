@@ -2,6 +2,7 @@
 -- Tarantool stops replication with a split-brain error as soon as the former leader sends it. This application writes synchronously,
 -- but other programs on the node may not.
 local synchronous_schema = require('replicaset.health.synchronous_schema')
+local transaction_end = require('replicaset.transaction_end')
 
 local asynchronous_writes = {}
 
@@ -56,8 +57,7 @@ local function before_commit(statements)
         box.error(box.error.READONLY)
     end
     in_flight = in_flight + 1
-    box.on_commit(note_commit)
-    box.on_rollback(note_rollback)
+    transaction_end.listen({on_commit = note_commit, on_rollback = note_rollback})
 end
 
 -- Sets the commit trigger, or removes it on a follower: a follower writes nothing, and the trigger would slow down its
