@@ -66,7 +66,7 @@ WORKDIR /opt/tarantool/employees
 COPY --from=package /package/cluster/instances.enabled/employees ./
 COPY --from=package /source/migrations ./migrations
 # For sharding. It is plain Lua, which Tarantool finds in the working directory.
-ADD https://github.com/tarantool/vshard.git#0.1.42:vshard ./vshard
+ADD https://github.com/tarantool/vshard.git#1.0.0:vshard ./vshard
 # All that a node writes: a volume belongs here.
 RUN mkdir -p var && chown 1000:1000 var
 USER 1000:1000

@@ -41,15 +41,16 @@ jobs:
           path: tarantool3
       - name: Install both engines
         run: |
-          install tarantool3/tarantool /usr/local/bin/tarantool3
+          install tarantool3/* /usr/local/bin/
           rm -r tarantool3
           apt-get update
           apt-get install --yes --no-install-recommends tarantool
           tarantool --version | grep '^Tarantool 2\.6\.'
-          tarantool3 --version | grep '^Tarantool 3\.'
+          tarantool3 --version | grep '^Tarantool 3\.10\.0'
+          tarantool3-old --version | grep '^Tarantool 3\.8\.0'
       - name: Install vshard, which is plain Lua
         run: |
-          git clone --depth 1 --branch 0.1.42 https://github.com/tarantool/vshard.git "$RUNNER_TEMP/vshard"
+          git clone --depth 1 --branch 1.0.0 https://github.com/tarantool/vshard.git "$RUNNER_TEMP/vshard"
           mkdir -p /usr/local/share/tarantool
           cp -R "$RUNNER_TEMP/vshard/vshard" /usr/local/share/tarantool/
           tarantool3 -e "print(require('vshard.consts').VERSION) os.exit(0)"
@@ -67,14 +68,15 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     steps:
-      - uses: tarantool/setup-tarantool@dca639a68b8afc70d17fdcd5678c84465b981173 # v4.0.0
-        with:
-          # The series of deploy/Dockerfile.
-          tarantool-version: '3.8'
+      - name: Take the version of deploy/Dockerfile, and the one from which the upgrade is tested
+        run: |
+          mkdir programs
+          docker cp "$(docker create tarantool/tarantool:3.10.0):/usr/bin/tarantool" programs/tarantool3
+          docker cp "$(docker create tarantool/tarantool:3.8.0):/usr/bin/tarantool" programs/tarantool3-old
       - uses: actions/upload-artifact@v7
         with:
           name: tarantool3
-          path: /usr/bin/tarantool
+          path: programs
           if-no-files-found: error
           retention-days: 7
 

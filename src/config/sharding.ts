@@ -1,7 +1,7 @@
 /*
  * Reads and validates the `sharding` options of a Tarantool config.yaml. The shards are the replica sets with the sharding role
  * `storage`. Each shard also needs the application role `roles.records`. The `check…` functions return problems as messages.
- * From Tarantool 3.8 on, a node with any `sharding` section needs vshard.
+ * On Tarantool 3, a node with any `sharding` section needs vshard.
  */
 import { asObject, isObject } from '../base/json.js';
 import type { CustomOperation } from '../extensions/declaration.js';

@@ -1,28 +1,11 @@
-/* Compares versions of Tarantool. A series is all releases with the same minor version, such as 3.3.x. */
+/* Compares versions of Tarantool. A series is all releases with the same minor version, such as 3.10.x. */
 
 /** Returns a negative number if `left` is older, 0 if equal, else a positive one. `3.9.1` is older than `3.10.0`. */
 export const compareVersions = (left: string, right: string): number =>
   left.localeCompare(right, 'en', { numeric: true });
 
-/** Returns `3.3` for `3.3.5`. */
+/** Returns `3.9` for `3.9.1`. */
 export const getReleaseSeries = (version: string): string => version.split('.', 2).join('.');
-
-/**
- * Returns the nearest release to which `version` must be upgraded to get some fix or feature; undefined if no upgrade
- * is needed. `firstGoodReleases` lists, oldest first, the first release with the fix in each series. A series that is
- * not listed has the fix only if it is newer than all listed series.
- */
-export function findRequiredUpgrade(
-  version: string,
-  firstGoodReleases: readonly string[],
-): string | undefined {
-  const series = getReleaseSeries(version);
-  const nearest = firstGoodReleases.find(
-    (release) => compareVersions(getReleaseSeries(release), series) >= 0,
-  );
-  if (nearest === undefined) return undefined;
-  return compareVersions(version, nearest) < 0 ? nearest : undefined;
-}
 
 /**
  * The oldest Tarantool 3 that may run the Lua application. Earlier releases can lose rows in a snapshot or a join, and have other private
