@@ -2,11 +2,10 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createTimeoutSignal } from '../base/clock.js';
 import { OperatorError } from '../base/errors.js';
-import { explainNotWritable, getCurrentStatus, type NodeView } from '../replicaset/view.js';
+import { explainNotWritable } from '../replicaset/view.js';
 import { listAllNodes, type ObservedShards } from '../shards/observed-shards.js';
 import { attachToShards } from '../shards/shards.js';
 import { hasExceededSlice, NodeError, type NodeErrorCode } from '../tarantool/errors.js';
-import { isOutdated, upgradeNodesAdvice } from '../tarantool/protocol-version.js';
 import { prepareStepCall, StepRefusedError, type StepCall } from './steps/step-protocol.js';
 import type { NodeStepArguments, NodeStepName, NodeStepResult } from './steps/step-table.js';
 import { WaitTracker } from './waits.js';
@@ -74,11 +73,6 @@ export class NodeSteps {
 
   isReachable(name: string): boolean {
     return listAllNodes(this.shards).some((node) => node.name === name && node.reach === 'reachable');
-  }
-
-  /** Refuses a command before its first step, if a reachable node would refuse a later step. */
-  assertUpgraded(): void {
-    assertUpgraded(listAllNodes(this.shards));
   }
 
   /** Tries a step once. Resolves to undefined if the node is unreachable, or if a fault or a failover interrupts the step. */
@@ -229,8 +223,6 @@ export class NodeSteps {
     call: StepCall<Result>,
     abandonSignals: readonly AbortSignal[],
   ): Promise<Attempt<Result>> {
-    assertUpgraded(listAllNodes(this.shards).filter(({ name }) => name === node));
-
     const abandoned = new AbortController();
     const abandonCall = () => abandoned.abort();
     // AbortSignal.any() would leave a reference in the signal of the command for each call, and `archive` makes millions of calls.
@@ -258,15 +250,6 @@ export class NodeSteps {
       for (const signal of signals) signal.removeEventListener('abort', abandonCall);
     }
   }
-}
-
-function assertUpgraded(nodes: readonly NodeView[]): void {
-  const versions = nodes.flatMap((node) => {
-    const status = getCurrentStatus(node);
-    return status !== null && isOutdated(status) ? `${node.name} runs version ${status.packageVersion}` : [];
-  });
-  if (versions.length === 0) return;
-  throw new OperatorError('The nodes are older than this command', [...versions, upgradeNodesAdvice]);
 }
 
 const connectionFailures: ReadonlySet<NodeErrorCode> = new Set([

@@ -3,7 +3,6 @@ import { GraphQLError } from 'graphql';
 import { describeOverload, noteRefusal, type QueueName } from '../base/queues.js';
 import type { NodeError } from '../tarantool/errors.js';
 import type { ReportedDeclarationProblem } from '../tarantool/node-status.js';
-import { upgradeNodesAdvice } from '../tarantool/protocol-version.js';
 import { addFullDisks, type ReplicaSetView } from './view.js';
 
 /** The cluster lacks something, such as an index or a privilege. The message of the reply says what to add. Nothing was applied. */
@@ -175,7 +174,6 @@ export class TransferUnconfirmedError extends Error {
 interface OutdatedDetails {
   /** The parts of the requested space's declaration that the node cannot apply. */
   readonly problems?: readonly ReportedDeclarationProblem[];
-  readonly hasOlderProtocol?: boolean;
   readonly cause?: unknown;
 }
 
@@ -187,11 +185,10 @@ export class NodeOutdatedError extends Error {
   override readonly name = 'NodeOutdatedError';
   readonly node: string;
 
-  constructor(node: string, { problems = [], hasOlderProtocol = false, ...options }: OutdatedDetails = {}) {
+  constructor(node: string, { problems = [], ...options }: OutdatedDetails = {}) {
     let reason = 'it has an older version or config.yaml, or the space differs from its declaration';
     // Any client gets this message, and the text of a problem can name rows that a rule hides.
     if (problems.length > 0) reason = `it cannot apply ${problems.map(({ path }) => path).join(', ')}`;
-    if (hasOlderProtocol) reason = `it has an older version; ${upgradeNodesAdvice}`;
     super(`${node} cannot serve part of this request: ${reason}`, options);
     this.node = node;
   }

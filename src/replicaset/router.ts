@@ -26,16 +26,9 @@ import type { FinishedCall, FinishedWait } from '../observability/cluster-source
 import { NodeError } from '../tarantool/errors.js';
 import type { TarantoolNode } from '../tarantool/node.js';
 import { getFunctionName, sendRequest, type NodeRequest } from '../tarantool/operations.js';
-import { isOutdated } from '../tarantool/protocol-version.js';
 import type { Reply } from '../tarantool/reply.js';
 import type { CallsInFlight } from './calls-in-flight.js';
-import {
-  NodeOutdatedError,
-  OutOfMemoryError,
-  OverloadedError,
-  refuseAsOverloaded,
-  UnknownNodeError,
-} from './errors.js';
+import { OutOfMemoryError, OverloadedError, refuseAsOverloaded, UnknownNodeError } from './errors.js';
 import { LeaderFailedKeys } from './failed-keys.js';
 import { LargeWrites, type LargeWriteSlot } from './large-writes.js';
 import type {
@@ -350,10 +343,6 @@ export class Router implements ReplicaSet, ReplicaSetLoad {
     const connection = nodes.get(node);
     if (connection === undefined) return Promise.reject(new Error(`No connection to ${node}`));
     const nodeView = tracker.view.nodes.find(({ name }) => name === node);
-    if (nodeView?.status != null && isOutdated(nodeView.status) && request.body.op !== 'status') {
-      const error = new NodeOutdatedError(node, { hasOlderProtocol: true });
-      return Promise.reject(new RequestFailure('failed', error, request));
-    }
 
     request.attempts += 1;
     request.admission = 'admitted';

@@ -3,7 +3,6 @@ import { expect } from 'vitest';
 import { readPackageVersion } from '../../src/base/package-root.js';
 import type { Space } from '../../src/records/model/space.js';
 import { NodeError } from '../../src/tarantool/errors.js';
-import { isOutdated } from '../../src/tarantool/protocol-version.js';
 import type { Reply } from '../../src/tarantool/reply.js';
 import { findLogErrors } from '../../tools/testkit/log-errors.js';
 import type { PrivateCluster } from '../../tools/testkit/private-cluster.js';
@@ -40,7 +39,6 @@ export async function expectRequestsToWork(cluster: PrivateCluster): Promise<voi
     await waitFor(`${name} serves every kind of request after the test`, async () => {
       const leader = (await statuses()).find(({ writable }) => writable);
       if (leader === undefined) throw new Error('It has no leader');
-      if (isOutdated(leader)) return true;
       const call: Call = (fn, ...args) => cluster.call(leader.name, fn, ...args);
       await read(call, spaces.slice(0, 3));
       // A test can have advanced the clock of the node.

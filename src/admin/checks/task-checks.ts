@@ -4,7 +4,6 @@ import { getErrorMessage } from '../../base/errors.js';
 import { formatDuration } from '../../base/format-duration.js';
 import type { Configuration } from '../../config/configuration.js';
 import type { TaskKind } from '../../extensions/tasks/task-kind.js';
-import { isOutdated } from '../../tarantool/protocol-version.js';
 import { describeCallFailure } from '../../tasks/admin/call-failures.js';
 import type { KindSummary, TaskSummary } from '../../tasks/admin/model.js';
 import { summarizeTasks } from '../../tasks/admin/summary.js';
@@ -52,8 +51,7 @@ export async function gatherTaskFacts(
 ): Promise<TaskFacts> {
   const shardFacts = [...splitFactsByShard(facts).values()];
   const hasLeaders = shardFacts.every((shard) => deriveLeadership(shard).leader !== null);
-  const areUpgraded = !listReachableNodes(facts).some(({ status }) => isOutdated(status));
-  if (!hasLeaders || !areUpgraded || !hasAnythingToCheck(facts, tasks)) return { kind: 'none' };
+  if (!hasLeaders || !hasAnythingToCheck(facts, tasks)) return { kind: 'none' };
 
   const connection = new ClusterConnection(configuration);
   const queue = new TaskQueue(connection.shards, systemClock);

@@ -66,7 +66,6 @@ export async function planRelease(
   { declaration, spaces, access, rebuildMinRows, memtxMemory }: ClusterDefinition,
   { testsAllConstraints = false, applied }: PlanOptions = {},
 ): Promise<ReleasePlan> {
-  nodes.assertUpgraded();
   const request = {
     spaces: declaration.given,
     access: declaration.givenAccess,

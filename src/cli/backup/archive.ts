@@ -105,7 +105,6 @@ function assertSupported({ nodes }: OperatorSession, tarantool: LocalBackup['tar
         'use employee-gateway backup, or see docs/upgrading.md',
       ]);
   }
-  nodes.assertUpgraded();
 
   if (tarantool.engine !== 'tarantool3')
     throw new OperatorError(`An archive needs Tarantool 3, but ${tarantool.path} is ${tarantool.version}`, [

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { packageRoot } from '../../../src/base/package-root.js';
 
-const importOfValues = /^import (?!type )[^;]*?'(\.[^']+)\.js';/gm;
+const importOfValues = /(?:^import (?!type )[^;']*|\bimport\()'(\.[^']+)\.js'/gm;
 const useOfProgram = /\bdist\/(bundled|src|tools)\b/;
 const useOfPages = /'dist\/pages'|^import (?!type ).+ from 'playwright-core'/m;
 

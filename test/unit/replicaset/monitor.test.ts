@@ -118,7 +118,7 @@ describe('the monitor', () => {
     monitor.start();
     node('b').connect();
     await vi.advanceTimersByTimeAsync(12);
-    expect(node('b').calls.map(({ args }) => args)).toEqual([[null, null, 0.01, null]]);
+    expect(node('b').calls.map(({ args }) => args)).toEqual([[{ op: 'status', hold_seconds: 0.01 }]]);
 
     node('b').calls[0]?.answer(statusReply(followerOf('a', 'b')));
     await vi.advanceTimersByTimeAsync(1);

@@ -381,7 +381,7 @@ describe('the checks of the cluster', () => {
     [
       'two versions',
       { [third]: { status: { version: '3.8.3-0-gabc' } } },
-      /^version: warning: Tarantool 3\.3\.5 on instance001, instance002, 3\.5\.2 on instance003: finish/,
+      /^version: warning: Tarantool 3\.10\.0 on instance001, instance002, 3\.8\.3 on instance003: finish/,
     ],
     [
       'a clock that is behind',

@@ -11,7 +11,6 @@ import {
 } from '../../../../src/replicaset/errors.js';
 import type { ReadTarget } from '../../../../src/replicaset/replica-set.js';
 import { NodeError, type NodeErrorCode } from '../../../../src/tarantool/errors.js';
-import { protocolVersion, upgradeNodesAdvice } from '../../../../src/tarantool/protocol-version.js';
 import type { Reply } from '../../../../src/tarantool/reply.js';
 import { FakeCluster } from '../fake-cluster.js';
 import type { FakeCall } from '../fake-node.js';
@@ -228,19 +227,6 @@ describe('a request for the leader', () => {
     const [call] = cluster.node('a').calls;
     expect(call?.args).toEqual([{ op: 'write', expires_at: expect.closeTo((now + 61_500) / 1000, 1) }]);
     call?.answer(done);
-  });
-
-  it('is not sent to a node of the previous protocol, and its error says what to do', async () => {
-    await cluster.start(
-      { ...leaderOf('a', 5), protocol: protocolVersion - 1 },
-      followerOf('a', 'b', { term: 5 }),
-    );
-    const called = answering('a');
-    const errors = [read(), write()];
-    await pass(0);
-    const outdated = { name: 'NodeOutdatedError', message: expect.stringContaining(upgradeNodesAdvice) };
-    expect(errors).toMatchObject([{ error: outdated }, { error: outdated }]);
-    expect(called).toEqual([]);
   });
 
   it('resolves with a rejection, which is final', async () => {

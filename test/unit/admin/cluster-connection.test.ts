@@ -1,26 +1,9 @@
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { ClusterConnection } from '../../../src/admin/cluster-connection.js';
-import { type EvaluateOnNode, NodeSteps } from '../../../src/admin/node-steps.js';
-import { systemClock } from '../../../src/base/clock.js';
 import { readConfiguration } from '../../../src/config/configuration.js';
-import { protocolVersion } from '../../../src/tarantool/protocol-version.js';
-import { ChangingShards } from '../../support/fakes/changing-shards.js';
-import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 import { FakeTarantool } from '../../support/fakes/fake-tarantool.js';
 
 const { signal } = new AbortController();
-
-test('no step runs on a node of an older protocol', async () => {
-  const replicaSet = new FakeReplicaSet(systemClock);
-  replicaSet.observeNode('instance001', {}, { protocol: protocolVersion - 1, packageVersion: '0.10.0' });
-  const evaluate = vi.fn<EvaluateOnNode>();
-  const nodes = new NodeSteps(new ChangingShards({ shard: replicaSet }), { evaluate, signal });
-
-  await expect(nodes.tryOnNode('instance001', 'release.erasures')).rejects.toThrow(
-    /instance001 runs version 0.10.0.*upgrade the nodes first/s,
-  );
-  expect(evaluate).not.toHaveBeenCalled();
-});
 
 test.for([
   [32, 'module not found', 'Cannot call instance001: module not found'],
