@@ -175,14 +175,15 @@ describe('a node', needs('Tarantool 3'), () => {
 
     const log = await readLog(cluster, leader);
     for (const name of listInterfaces('interface.without ~= nil')) expect(log).toContain(`lacks ${name}. `);
-    const reloadAndSweep = `
-      require('config'):reload()
+    const sweep = `
       local rows = box.schema.space.create('rows')
       rows:create_index('id')
       box.atomic(function() for id = 1, 1000 do rows:insert({id}) end end)
       require('records.storage.row_versions').sweep()
       return rows:len()`;
-    expect(await cluster.evaluate(leader, reloadAndSweep)).toBe(1000);
+    expect(await cluster.evaluate(leader, sweep)).toBe(1000);
+    // After the writes, because this reload can pause the node for long enough to cause an election.
+    await cluster.evaluate(leader, "require('config'):reload()");
 
     const follower = names.find((name) => name !== leader) ?? '';
     const { exited } = cluster.process(follower);
