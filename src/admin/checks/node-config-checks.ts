@@ -212,6 +212,9 @@ export const calledFunctions: readonly string[] = [
   'replicaset.transfer_leadership',
 ];
 
+/** The data of releases up to 0.11.0 has a grant for this function. No node defines it any more, so the grant allows nothing. */
+const retiredFunction = 'records.count';
+
 /** Returns the privileges that every Tarantool user has. */
 const listBuiltInPrivileges = (user: string): readonly PrivilegeGrant[] => [
   { object: 'universe', name: '', privileges: 'session,usage' },
@@ -236,7 +239,7 @@ export function findExcessPrivileges({
   user,
   rights,
 }: Pick<NodeDiagnosis, 'user' | 'rights'>): readonly string[] {
-  const callRights = calledFunctions.map((name) => ({
+  const callRights = [...calledFunctions, retiredFunction].map((name) => ({
     object: 'function',
     name,
     privileges: 'execute',
