@@ -73,7 +73,7 @@ async function expectRefusal(project: Project, release: NextRelease): Promise<vo
 }
 
 /** Leaves only the field and the kind of a break. */
-const toGist = (description: string) => description.replace(/^\w+(\.\w+ \w+ \w+).*/, '$1');
+const toGist = (description: string) => description.replace(/^(?:Field|Argument) \w+(\.\S+ \w+ \w+).*/, '$1');
 
 /** The plan omits the types that have gone with their fields, and repeats no change of a row type for its inputs and filters. */
 function expectBreaks(output: string, before: GraphQLSchema, after: GraphQLSchema): void {
