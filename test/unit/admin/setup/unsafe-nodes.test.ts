@@ -42,9 +42,11 @@ test('setup for systemd says once that Tarantool comes first, after an upgrade o
   expect((await project.setUp()).warnings).toEqual([]);
 });
 
+const read = (path: string) => readFile(join(packageRoot, path), 'utf8');
+
 /** Runs require-versions.sh with programs that print these versions. Resolves to its complaint. */
 async function checkHost(versions: { nodeJs: string; tarantool: string }, unit: string): Promise<string> {
-  const script = await readFile(join(packageRoot, 'deploy/systemd/require-versions.sh'), 'utf8');
+  const script = await read('deploy/systemd/require-versions.sh');
   const input = script
     .replace('/usr/bin/node --version', `echo v${versions.nodeJs}`)
     .replace('/usr/bin/tarantool --version', `echo Tarantool ${versions.tarantool}-0-gabc`);
@@ -75,7 +77,6 @@ test.for([
 });
 
 test('the nodes have the same floor as the commands, and are tested with the image of a deployment', async () => {
-  const read = (path: string) => readFile(join(packageRoot, path), 'utf8');
   const versions = await read('cluster/instances.enabled/employees/replicaset/tarantool_versions.lua');
   expect(versions).toContain(`MINIMUM = '${minTarantoolVersion}'`);
   const tested = /TESTED = '([\d.]+)'/.exec(versions)?.[1];
