@@ -22,6 +22,13 @@ export const getRecordsRoleSettings = (options: ConfigMap): ConfigMap =>
 
 const settingNames = Object.keys(roleKeys);
 
+function describeUnknownSetting(name: string): string {
+  // Merely deleting this key would change what the project's code reads.
+  if (name === 'read_own_writes')
+    return 'was removed in 0.12.0; delete it, and if it was false, give `readOwnWrites: false` to each route or task that must not see its writes';
+  return `is unknown; use ${settingNames.join(', ')}`;
+}
+
 /** Returns the transaction isolation level in the role's settings; undefined if it is absent or invalid. */
 export function getConfiguredIsolation(options: ConfigMap): Isolation | undefined {
   const { isolation } = getRecordsRoleSettings(options);
@@ -48,7 +55,7 @@ export function checkRecordsSettings(options: ConfigMap): readonly string[] {
     (name) => !settingNames.includes(name),
   );
   const problems = [
-    ...unknownNames.map((name) => `${name}: is unknown; use ${settingNames.join(', ')}`),
+    ...unknownNames.map((name) => `${name}: ${describeUnknownSetting(name)}`),
     ...checkRetention(getRecordsRoleSettings(options)),
     ...checkIsolation(options),
     ...checkRebuildMinRows(options),

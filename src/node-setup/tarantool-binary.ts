@@ -88,6 +88,7 @@ async function inspectBinary(path: string, source: string): Promise<TarantoolBin
   if (isBelowMinTarantool(version))
     throw new OperatorError(`${source}, which is version ${version}`, [
       upgradeTarantoolAdvice,
+      'no data was touched: repeat this command with the new Tarantool, or with the previous package',
       downloadAdvice,
     ]);
   return { path, version, engine: 'tarantool3' };

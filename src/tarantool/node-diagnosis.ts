@@ -45,6 +45,8 @@ export interface NodeDiagnosis {
   readonly walMode?: string | undefined;
   /** True if Tarantool 3 has started without `internal/config/extras.lua`. */
   readonly lacksStartHook?: boolean | undefined;
+  /** True if Tarantool is newer than its system spaces. */
+  readonly needsSchemaUpgrade?: boolean | undefined;
 }
 
 /** Whether a node trusts the clock of its host. */
@@ -147,6 +149,7 @@ const diagnosisSchema = z
     untested_config_version: shortString.optional(),
     wal_mode: shortString.optional(),
     lacks_start_hook: z.boolean().optional(),
+    needs_schema_upgrade: z.boolean().optional(),
   })
   .transform(
     ({
@@ -160,6 +163,7 @@ const diagnosisSchema = z
       untested_config_version,
       wal_mode,
       lacks_start_hook,
+      needs_schema_upgrade,
       ...otherFields
     }): NodeDiagnosis => ({
       ...otherFields,
@@ -173,6 +177,7 @@ const diagnosisSchema = z
       untestedConfigVersion: untested_config_version,
       walMode: wal_mode,
       lacksStartHook: lacks_start_hook,
+      needsSchemaUpgrade: needs_schema_upgrade,
     }),
   );
 

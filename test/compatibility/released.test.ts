@@ -6,6 +6,7 @@ import { readClusterConfig } from '../../src/config/cluster-config.js';
 import { readConfiguration } from '../../src/config/configuration.js';
 import { buildGatewaySchema, printGatewaySchema } from '../../src/graphql/build-schema.js';
 import { employees, follow } from '../support/changes.js';
+import { isTarantoolAtLeast, needs } from '../support/needs.js';
 import { findTestTarantool } from '../support/tarantool.js';
 import {
   type Recorded,
@@ -16,7 +17,7 @@ import {
   releases,
   withConfigOf,
 } from './releases.js';
-import { type Stage, startStage } from './stage.js';
+import { node, type Stage, startStage } from './stage.js';
 
 /* Each released version, as it is recorded in releases/, against this one. */
 
@@ -79,6 +80,18 @@ describe.each(releases)('version %s', (version) => {
     const expected = engine === 'tarantool3' ? released : released.filter((line) => !healthNames.test(line));
     expect(expected.filter((line) => !current.has(line)).filter(isPromised)).toEqual([]);
   });
+
+  test(
+    'its system spaces are reported as outdated until they are upgraded',
+    needs('Tarantool 3'),
+    async () => {
+      const diagnose = () => stage.cluster.call(node, 'records.diagnosis', { op: 'diagnose' });
+      const hasNewerSchema = isTarantoolAtLeast('3.10');
+      if (hasNewerSchema) expect(await diagnose()).toMatchObject({ needs_schema_upgrade: true });
+      await stage.cluster.evaluate(node, 'box.schema.upgrade()');
+      await expect.poll(diagnose).toMatchObject({ needs_schema_upgrade: false });
+    },
+  );
 
   test('its settings are valid', async () => {
     const configuration = readConfiguration(parseEnv(readReleased(version, 'settings.env')));

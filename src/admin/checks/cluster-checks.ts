@@ -49,7 +49,7 @@ export const clusterChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
     run: checkReplication,
   },
   version: {
-    rule: `All nodes run the same version of Tarantool: ${minTarantoolVersion} or later.`,
+    rule: `All nodes run the same version of Tarantool: ${minTarantoolVersion} or later. Its system spaces are upgraded.`,
     run: checkNodeVersions,
   },
   fibers: {
@@ -212,11 +212,21 @@ function checkNodeVersions(facts: ClusterFacts): readonly CheckVerdict[] {
   );
   const exposedHost = findExposedNodeHost(facts.cluster);
   const findings = [...nodesByVersion.keys()].map((version) => checkVersion(version, exposedHost));
-  if (nodesByVersion.size <= 1) return findings;
+  if (nodesByVersion.size <= 1) return [...findings, ...warnOfOldSystemSpaces(facts)];
 
   const versions = [...nodesByVersion].map(([version, nodes]) => `${version} on ${joinItemNames(nodes)}`);
   const mixedVersions = warning(`Tarantool ${versions.join(', ')}`, 'finish the upgrade, one node at a time');
   return [mixedVersions, ...findings.filter(({ level }) => level !== 'ok')];
+}
+
+function warnOfOldSystemSpaces(facts: ClusterFacts): readonly CheckVerdict[] {
+  if (!listDiagnosedNodes(facts).some(({ diagnosis }) => diagnosis.needsSchemaUpgrade === true)) return [];
+  return [
+    warning(
+      'the system spaces are still those of an earlier Tarantool',
+      'once all nodes have this version and you will not go back, run box.schema.upgrade() on the leader: docs/upgrading.md',
+    ),
+  ];
 }
 
 /** Turns `3.7.1-0-gabc123` into `3.7.1`. */

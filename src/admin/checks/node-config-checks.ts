@@ -62,7 +62,11 @@ function checkPrivileges(facts: ClusterFacts): CheckVerdict | readonly CheckVerd
 
   const problems = [...warnOfMissingDiagnoses(facts), ...missingErrors, ...excessErrors];
   if (problems.length > 0 || nodes.length === 0) return problems;
-  return ok(`${user} can call ${calledFunctions.length} functions and nothing else`);
+  const grants = nodes
+    .flatMap(({ diagnosis }) => diagnosis.rights)
+    .filter(({ object }) => object === 'function');
+  const functionCount = new Set([...calledFunctions, ...grants.map(({ name }) => name)]).size;
+  return ok(`${user} can call ${functionCount} functions and nothing else`);
 }
 
 function checkStartHook(facts: ClusterFacts): readonly CheckVerdict[] {
@@ -212,7 +216,7 @@ export const calledFunctions: readonly string[] = [
   'replicaset.transfer_leadership',
 ];
 
-/** The data of releases up to 0.11.0 has a grant for this function. No node defines it any more, so the grant allows nothing. */
+/** The data of releases up to 0.11.0 has a grant for this function. It allows no more than `records.pages`, and an upgraded node does not define it. */
 const retiredFunction = 'records.count';
 
 /** Returns the privileges that every Tarantool user has. */

@@ -56,7 +56,7 @@ test('employee-gateway check has no errors for a healthy cluster', async () => {
       new RegExp(`^ok +nodes +${name} at 127\\.0\\.0\\.1:\\d+ responds in [\\d.]+ ms$`, 'm'),
     );
   expect(output).toMatch(/^ok +quorum +3 of 3 nodes are reachable, 2 are needed; 1 more can fail$/m);
-  expect(output).toMatch(/^ok +rights +gateway can call 7 functions and nothing else$/m);
+  expect(output).toMatch(/^ok +rights +gateway can call 6 functions and nothing else$/m);
   expect(output).toMatch(/^ok +fencing +strict on instance001, instance002, instance003$/m);
   expect(output).toMatch(/^ok +synchronous +employees, requests$/m);
   expect(output).toMatch(/^warning +durability +wal.mode is write on instance001, instance002, instance003/m);

@@ -297,6 +297,17 @@ describe('a configuration is rejected', () => {
       ],
     ],
     [
+      'with the removed key read_own_writes',
+      oneReplicaSet(
+        { a: listening('h:1') },
+        {
+          ...election,
+          roles_cfg: { 'roles.records': { spaces: { rooms: { fields } }, read_own_writes: false } },
+        },
+      ),
+      [expect.stringMatching(/read_own_writes: was removed.*`readOwnWrites: false` to each route or task/)],
+    ],
+    [
       'with a misspelt key beside its spaces',
       oneReplicaSet({
         a: { ...listening('h:1'), roles_cfg: { 'roles.records': { idempotency_tll: 5 } } },

@@ -126,7 +126,7 @@ describe('the monitor', () => {
 
     node('b').calls[0]?.answer(statusReply(leaderOf('b', 6)));
     await vi.advanceTimersByTimeAsync(100);
-    expect(node('b').calls.map(({ args }) => args)).toEqual([[null, null, null, null]]);
+    expect(node('b').calls.map(({ args }) => args)).toEqual([[{ op: 'status' }]]);
   });
 
   it('never has two polls of a node in flight', async () => {

@@ -54,6 +54,17 @@ local function durable_spaces()
     return list
 end
 
+-- True if Tarantool 3 is newer than its system spaces. It tells that only by an alert.
+local function needs_schema_upgrade()
+    local alerts = leadership.has_synchronous_spaces() and require('config'):info().alerts or {}
+    for _, alert in ipairs(alerts) do
+        if alert.message:find('box.schema.upgrade()', 1, true) then
+            return true
+        end
+    end
+    return false
+end
+
 local function diagnosis()
     local user = box.session.user()
     return {
@@ -78,6 +89,7 @@ local function diagnosis()
         election_timeout = leadership.election_timeout(),
         net_msg_max = box.cfg.net_msg_max,
         wal_mode = box.cfg.wal_mode,
+        needs_schema_upgrade = needs_schema_upgrade(),
         lacks_start_hook = leadership.has_synchronous_spaces() and not process.has_start_hook,
     }
 end

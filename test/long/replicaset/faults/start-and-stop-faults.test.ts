@@ -47,7 +47,7 @@ describe('npm start', () => {
 });
 
 describe('nodes that ignore SIGTERM', () => {
-  const stubborn = "case $1 in --version) echo Tarantool 3.3.0;; *) trap '' TERM; exec sleep 1000;; esac";
+  const stubborn = "case $1 in --version) echo Tarantool 3.10.0;; *) trap '' TERM; exec sleep 1000;; esac";
 
   test('are killed after a timeout', async () => {
     const launched = place.startNodes({

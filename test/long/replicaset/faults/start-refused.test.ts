@@ -165,8 +165,15 @@ describe('npm start prints one error with the fix', () => {
     );
   });
 
+  test('for a Tarantool 3 below the floor, with the order of the upgrade', async () => {
+    const TARANTOOL = await place.writeProgram('stub', 'echo Tarantool 3.8.2');
+    expect(await errorOf(place.start({ TARANTOOL }))).toMatch(
+      /which is version 3\.8\.2.*upgrade Tarantool to 3\.8\.3 or later first, and then the package/s,
+    );
+  });
+
   test('for a DATA_DIR in which Tarantool 3 would replace a variable', async () => {
-    const TARANTOOL = await place.writeProgram('stub', 'echo Tarantool 3.3.5');
+    const TARANTOOL = await place.writeProgram('stub', 'echo Tarantool 3.10.0');
     const DATA_DIR = join(place.directory, '{{ x }}');
     expect(await errorOf(place.start({ TARANTOOL, DATA_DIR }))).toBe(
       `Tarantool takes the {{ }} in ${DATA_DIR} for a variable: rename the folder, or set DATA_DIR to another one`,
@@ -175,7 +182,7 @@ describe('npm start prints one error with the fix', () => {
 
   test('if a node exits during the start, with its last log lines', async () => {
     const stub =
-      'case "$1" in --version) echo Tarantool 3.3.0;; *) echo "LuajitError: no such role" >&2; exit 3;; esac';
+      'case "$1" in --version) echo Tarantool 3.10.0;; *) echo "LuajitError: no such role" >&2; exit 3;; esac';
     const TARANTOOL = await place.writeProgram('stub', stub);
     expect(await errorOf(place.start({ TARANTOOL }))).toMatch(
       /instance00\d exited with code 3 during the start\. Last lines of .*node\.log:\n {4}LuajitError: no such role/,

@@ -518,6 +518,12 @@ describe('the checks of the cluster', () => {
     }
   });
 
+  test('warn of system spaces that were not upgraded', () => {
+    expect(problemsOf(facts({ [first]: { diagnosis: { needsSchemaUpgrade: true } } }))).toEqual([
+      expect.stringMatching(/^version: warning: .*box\.schema\.upgrade\(\)/),
+    ]);
+  });
+
   test('warn about the target of an upgrade that has begun', () => {
     expect(problemsOf(facts({ [third]: { status: { version: '3.6.2-0-gabc' } } }))).toEqual([
       expect.stringContaining('finish the upgrade'),
