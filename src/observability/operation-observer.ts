@@ -51,7 +51,7 @@ export interface ReadDescription {
   readonly filter: readonly string[];
   readonly order: readonly string[];
   readonly rowsExamined: number;
-  /** How a node has read the rows. Null if the read has examined hardly more rows than it returned. Older nodes report no plan. */
+  /** How a node has read the rows. Null if the read has examined hardly more rows than it returned. */
   readonly plan: string | null;
   /** An index that would make the read cheaper; null if the nodes suggest none. */
   readonly missingIndex: {

@@ -136,7 +136,7 @@ local function apply_and_count_rows(write)
     return true, reply, math.max(#write.step.transaction.targets, triggers.count() - earlier_statements, examined)
 end
 
--- If the run is lost, the call is an ordinary dry run, as on an older node. The reply then says that its answers lack the earlier steps.
+-- If the run is lost, the call is an ordinary dry run. The reply then says that its answers lack the earlier steps.
 ---@param place OpenRunPlace
 local function apply_in_open_run(write, place)
     if place.id_places ~= nil and write.new_ids == nil then
