@@ -23,8 +23,11 @@ ffi.cdef([[
     int symlink(const char *target, const char *path);
 ]])
 
--- True if the other nodes can elect a new leader. The first leader needs two followers for that. A later leader can always be
--- replaced, because the test then resumes its frozen predecessor.
+-- The position in this node's log of the last registration of a member.
+local registered_at = 0
+
+-- True if the other nodes can elect a new leader. The first leader needs two followers for that, which know each other. A later
+-- leader can always be replaced, because the test then resumes its frozen predecessor.
 local function can_be_replaced()
     if box.info.synchro.queue.term > FIRST_TERM then
         return true
@@ -33,7 +36,8 @@ local function can_be_replaced()
     for _, replica in pairs(box.info.replication) do
         local downstream = replica.downstream
         -- The status is already 'follow' while a node copies the data and cannot vote. Its vclock is empty until it has subscribed.
-        if downstream ~= nil and downstream.status == 'follow' and next(downstream.vclock) ~= nil then
+        local is_following = downstream ~= nil and downstream.status == 'follow' and next(downstream.vclock) ~= nil
+        if is_following and (downstream.vclock[box.info.id] or 0) >= registered_at then
             follower_count = follower_count + 1
         end
     end
@@ -64,8 +68,19 @@ local function freeze_once(space, row)
     end
 end
 
+local function note_registration(statements)
+    for _, _, _, space_id in statements() do
+        if space_id == box.schema.CLUSTER_ID then
+            registered_at = box.info.lsn + 1
+        end
+    end
+end
+
 trigger.set('box.before_commit', 'stall', function(statements)
     local is_write_of_leader = not box.info.ro and box.session.type() ~= 'applier'
+    if is_write_of_leader then
+        note_registration(statements)
+    end
     if not is_write_of_leader or not can_be_replaced() then
         return
     end
