@@ -49,9 +49,9 @@ local function answer_all(parsed, limits)
     return {answers = answers}
 end
 
-local function answer_within(reads, catalog, limits)
-    local parsed = {}
-    local names = {}
+-- Returns {queries, space_names}, or a refusal.
+local function parse_all(reads, catalog)
+    local parsed = {queries = {}, space_names = {}}
     for i, read in ipairs(reads) do
         if is_on_other_shard(read) then
             return refuse(read, 'shard')
@@ -60,17 +60,29 @@ local function answer_within(reads, catalog, limits)
         if query == nil then
             return refuse(read, obstacle)
         end
-        parsed[i] = query
+        parsed.queries[i] = query
         for name in pairs(queries.list_spaces(query)) do
-            names[name] = true
+            parsed.space_names[name] = true
         end
+        yield_points.pass()
+    end
+    return parsed
+end
+
+local function answer_within(reads, catalog, limits)
+    local readable = buckets.is_on() and buckets.readable()
+    local parsed = long_reads.run_with_pauses(parse_all, reads, catalog)
+    if parsed.queries == nil then
+        return parsed
+    elseif readable and buckets.readable() ~= readable then
+        return {status = 'not_applied', code = 'TRY_AGAIN', message = 'A bucket has moved while the reads were parsed'}
     end
 
-    local moment = moments.open(names)
-    for _, query in ipairs(parsed) do
+    local moment = moments.open(parsed.space_names)
+    for _, query in ipairs(parsed.queries) do
         query.moment = moment
     end
-    return moments.run(moment, long_reads.run_with_pauses, answer_all, parsed, limits)
+    return moments.run(moment, long_reads.run_with_pauses, answer_all, parsed.queries, limits)
 end
 
 local function read_snapshot(request, catalog)

@@ -42,7 +42,7 @@ local function pause_briefly()
     long_reads.pause(fiber.sleep, 0)
 end
 
---- Returns the result of read(...), which yields after each slice of CPU time. It needs a moment (moments/moments.lua).
+--- Returns the result of read(...), which yields after each slice of CPU time. To read rows, it needs a moment (moments/moments.lua).
 function long_reads.run_with_pauses(read, ...)
     local succeeded, result = yield_points.pcall(pause_briefly, read, ...)
     if not succeeded then
