@@ -107,7 +107,10 @@ test('a node that leads again restores its password, after another leader has st
   const [second = ''] = cluster().names.filter((name) => name !== first);
   const hasPassword = `return box.space._user.index.name:get('gateway').auth['chap-sha1'] == box.schema.user.password('%s')`;
   const transfer = async (from: string, to: string, password: string) => {
-    await cluster().evaluate(from, `return replicaset.transfer_leadership({to = '${to}', timeout = 5})`);
+    await cluster().evaluate(
+      from,
+      `return replicaset.transfer_leadership({op = 'transfer_leadership', to = '${to}', timeout = 5})`,
+    );
     await waitFor(
       `${to} has stored ${password}`,
       async () => (await cluster().evaluate(from, hasPassword.replace('%s', password))) === true,

@@ -58,6 +58,16 @@ const countUsers = async () => Number(await lua('return box.space.users:len()'))
 const addUser = (fields = '') =>
   gateway.ask(`mutation { addUser(input: { id: ${++lastId} ${fields} }) { bookmark } }`);
 
+/** Resolves when bulk work has filled its part of the backlog. That takes 7,500 writes, so only a standstill is a failure, not their speed. */
+async function waitUntilHeldUp(): Promise<void> {
+  let share = await readShare();
+  while (share < 0.75) {
+    const before = share;
+    await waitFor(`the backlog grows beyond ${before}`, async () => (await readShare()) > before);
+    share = await readShare();
+  }
+}
+
 function holdTasks() {
   const gate = createGate();
   probe.behave = () => gate.promise;
@@ -95,7 +105,7 @@ test('an import waits for the task, while other writes go on, and no change is l
   // The queue takes 200 of these. Two batches of 500 then take the backlog from below 75 % of the log to more than all of it.
   await importUsers(400);
   const importing = importUsers(maxBacklogRows + 500);
-  await waitFor('the import is held up', async () => (await readShare()) >= 0.75);
+  await waitUntilHeldUp();
 
   await gateway.ask('mutation { addTeam(input: { id: 1 }) { bookmark } }');
   await addUser('teamId: 1');
@@ -111,7 +121,7 @@ test('an import waits for the task, while other writes go on, and no change is l
 test('a task with each waits too, and calls its function once for each row', async () => {
   const gate = holdTasks();
   const running = command('tasks run rescore');
-  await waitFor('the task is held up', async () => (await readShare()) >= 0.75);
+  await waitUntilHeldUp();
   await expect(addUser()).resolves.toBeDefined();
   gate.resolve();
 
@@ -189,7 +199,7 @@ test('erase works with a full backlog, and tasks skip releases the writes', asyn
 test('an import waits for a gateway, and not for a task that was removed', async () => {
   await gateway.stop();
   const importing = importUsers(maxBacklogRows + 500);
-  await waitFor('the import is held up', async () => (await readShare()) >= 0.75);
+  await waitUntilHeldUp();
   expect(await countUsers()).toBeLessThan(lastId - 1_000);
 
   await writeOperations(cluster().definition.path, rescore);

@@ -88,7 +88,7 @@ test('a transfer waits while the leader connects to the target', async () => {
     local to = ...
     local peer = require('replicaset.transfer').peers()[to]
     peer.connection:close()
-    return replicaset.transfer_leadership({to = to, timeout = 5})`;
+    return replicaset.transfer_leadership({op = 'transfer_leadership', to = to, timeout = 5})`;
   expect(await cluster().evaluate(leader, transferAfterClosing, target)).toEqual({ status: 'ok' });
   expect(await cluster().waitForLeader({ not: leader })).toBe(target);
   await waitFor('the gateway follows', () => transferTo(target).catch(() => false));
