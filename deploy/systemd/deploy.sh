@@ -321,8 +321,8 @@ install() {
     fi
   done
   hosts=${named_hosts:-$(list_hosts employee-)}
-  require_versions $hosts
   require_proxy_files $hosts
+  require_versions $hosts
   admit_nodes "$founders" $hosts
   for host in $hosts; do install_host "$host"; done
   # With only some hosts, the cluster can still be incomplete.
@@ -337,8 +337,8 @@ install() {
 }
 
 release() {
-  require_versions $(list_hosts employee-)
   require_proxy_files $(list_hosts employee-proxy)
+  require_versions $(list_hosts employee-)
   plan
   admit_nodes new-nodes $(list_hosts employee-)
   for host in $(list_hosts employee-); do install_host "$host"; done

@@ -142,8 +142,8 @@ switch_data() {
 
 restore() {
   if has_own_directories; then fail 'config.yaml names other directories for the data: restore each node as docs/backup.md describes'; fi
-  require_versions $(list_hosts employee-)
   require_proxy_files $(list_hosts employee-proxy)
+  require_versions $(list_hosts employee-)
   replaces_data=false
   for word in "$@"; do
     shift

@@ -2,6 +2,7 @@ import { cp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
+import { spellOutOptions } from '../../../tools/testkit/private-config.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { TestCluster } from '../../support/cluster.js';
 import { needs } from '../../support/needs.js';
@@ -22,6 +23,7 @@ test('check warns of a node that has skipped extras.lua in silence', needs('Tara
   const application = join(cluster.directory, 'application');
   await cp(bundledApplicationDir, application, { recursive: true });
   await writeFile(join(application, 'internal/config/extras.lua'), "error('Damaged')");
+  spellOutOptions(cluster.definition.path);
   cluster.setApplication(application);
   expect(await startAndCheck()).toMatch(
     /^warning +start-hook +a1 started without internal\/config\/extras\.lua/m,

@@ -83,3 +83,26 @@ test('the nodes have the same floor as the commands, and are tested with the ima
   for (const path of ['deploy/Dockerfile', '.devcontainer/Dockerfile', '.github/workflows/ci.yml'])
     expect(await read(path), path).toContain(`tarantool/tarantool:${tested}`);
 });
+
+test.for(['install', 'release', 'restore'])(
+  '%s changes no host if the last has an old version',
+  async (command) => {
+    const project = await createProject();
+    await project.setUp(threeHosts);
+    // This ssh records its commands, and only the script for the versions fails, on db3.
+    const ssh = `#!/bin/sh
+    echo "$*" >>ssh.log
+    case $* in *db3*"'sh' '-s'"*) echo too old; exit 1 ;; esac`;
+    await project.write('ssh', ssh);
+    const script = `umask 022; chmod +x ssh; mkdir -p node_modules/.bin; ln -s /bin/true node_modules/.bin/employee-gateway
+    PATH="$PWD:$PATH" deploy/systemd/deploy.sh ${command}`;
+
+    const { status, stderr } = spawnSync('sh', ['-ec', script], { cwd: project.folder, encoding: 'utf8' });
+    expect({ status, stderr }).toEqual({
+      status: 1,
+      stderr: 'Nothing was changed on any host. db3: too old\n',
+    });
+    const commands = (await project.read('ssh.log')).trim().split('\n');
+    expect(commands.filter((line) => !/'(sh|test)' '-s'/.test(line))).toEqual([]);
+  },
+);
