@@ -19,6 +19,14 @@ const { run } = useExistingSpaces(
     space:create_index('id')
     space:create_index('owner_id', {parts = {2, 'unsigned'}, unique = false})
     for id = 1, 6 do space:insert({id, 1 + id % 2, 1}) end
+  end
+  -- A short read would else stop early on a slow machine, and leave the rest to a further call.
+  local meters = require('records.read.meters')
+  local short = meters.short
+  meters.short = function(options)
+    local meter = short(options)
+    meter.slice = require('records.storage.slices').start(math.huge)
+    return meter
   end`,
 );
 
