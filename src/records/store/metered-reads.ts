@@ -15,7 +15,13 @@ import type { DryRunSender } from './writer.js';
 const maxCostInFlight = 200;
 
 /** After such an error, each waiting read would fail in the same way, and add load until then. */
-const sharedErrors = [CancelledError, ClusterUnavailableError, OverloadedError, ScanUnfinishedError];
+const sharedErrors = [
+  CancelledError,
+  ClusterUnavailableError,
+  OverloadedError,
+  ReadNotRepeatableError,
+  ScanUnfinishedError,
+];
 
 interface WaitingRead {
   readonly cost: number;

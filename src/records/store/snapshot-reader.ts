@@ -37,6 +37,7 @@ export class SnapshotReader {
   #readsOfRun: AnsweredRead[] = [];
   /** Also has the keys of the reads in flight. */
   #keysOfRun = new Set<string>();
+  /** Fails the query, even if its code catches it. */
   #tooManyReadsError: Error | undefined;
 
   constructor(services: Pick<StoreServices, 'reader' | 'cluster'>, operation: StoreOperation) {
@@ -65,6 +66,8 @@ export class SnapshotReader {
 
   /** Ends a run. Resolves to null if it has seen one moment, or else to a read whose result has changed. Rejects like a read. */
   async verifyRun(): Promise<Read | null> {
+    if (this.#tooManyReadsError !== undefined) throw this.#tooManyReadsError;
+
     const readsOfRun = [...this.#readsOfRun];
     this.#readsOfRun = [];
     this.#keysOfRun = new Set();

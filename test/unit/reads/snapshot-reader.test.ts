@@ -19,4 +19,5 @@ test('a serializable query sends no more different reads than the leader would v
   expect(read).toHaveBeenCalledTimes(maxRepeatedRows);
 
   expect(await get(1)).toBeNull();
+  await expect(snapshot.verifyRun()).rejects.toThrow('exceeds the limit of 10000 examined rows');
 });

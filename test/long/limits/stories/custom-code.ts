@@ -48,6 +48,8 @@ export const customCodeStories: readonly Story[] = [
     ...calling('getPointsAtOneMoment'),
     refusal: { code: 'NOT_AVAILABLE', message: 'the limit of 10000 examined rows' },
     isLargeRead: true,
+    // A query may repeat a read any number of times. So all 50,000 wait in line until 10,000 different ones are answered.
+    capFactor: 2,
   },
   {
     stated: 'The same number of rows applies to all reads',
