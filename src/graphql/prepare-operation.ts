@@ -23,7 +23,8 @@ import {
 import type { ErrorHandler } from './errors/error-handler.js';
 import { GraphQLHttpError } from './errors/http-error.js';
 import { collectFields, indexFragments } from './execution/collect-fields.js';
-import { createPlanner, type OperationPlan } from './execution/plan.js';
+import type { OperationPlan } from './execution/plan.js';
+import { createPlanner } from './execution/planner.js';
 import { Introspector, isIntrospection } from './introspection/introspector.js';
 import { createCostCheck } from './limits/cost-check.js';
 import type { CostBudget } from './limits/cost-meter.js';
@@ -99,7 +100,7 @@ export function createOperationPreparer(
   const { trustedDocuments, permissions, handleErrors } = options;
   const persistedQueries = new PersistedQueries(trustedDocuments);
   const prepareDocument = createDocumentCache(schema, options);
-  const planOperation = createPlanner(schema);
+  const findPlan = createPlanner(schema);
   const checkCost = createCostCheck(schema, { max: options.limits.cost });
   const introspector = new Introspector(schema, {
     alwaysAllowedSize: options.limits.cost,
@@ -146,7 +147,7 @@ export function createOperationPreparer(
     const live = inspectLive(valid);
     if (live instanceof GraphQLError) return live;
 
-    const plan = planOperation(valid.document, valid.operation);
+    const plan = findPlan(valid);
     const introspect =
       plan !== null && isIntrospection(plan) ? () => introspector.execute(plan, charge, context) : null;
     const budget = introspect === null ? checkCost(valid, charge) : null;

@@ -3,14 +3,18 @@ import {
   getNullableType,
   GraphQLBoolean,
   GraphQLID,
+  GraphQLIncludeDirective,
   GraphQLInt,
+  GraphQLSkipDirective,
   GraphQLString,
   isLeafType,
   isListType,
   isNonNullType,
   isObjectType,
+  Kind,
   SchemaMetaFieldDef,
   TypeMetaFieldDef,
+  type DirectiveNode,
   type DocumentNode,
   type FieldNode,
   type FragmentDefinitionNode,
@@ -41,7 +45,7 @@ import { planArguments, planVariables, type CoerceVariables, type InputValues } 
  */
 
 /**
- * Thrown to leave an operation to graphql-js: its fields depend on variables or runtime types, or it uses a rare
+ * Thrown to leave an operation to graphql-js: its fields depend on runtime types or unknown conditions, or it uses a rare
  * feature.
  */
 class NotPlannable extends Error {
@@ -108,29 +112,26 @@ export interface OperationPlan {
   readonly root: SelectionPlan;
 }
 
-/** Caches the plan of each operation for as long as its document. */
-export function createPlanner(
-  schema: GraphQLSchema,
-): (document: DocumentNode, operation: OperationDefinitionNode) => OperationPlan | null {
-  const plans = new WeakMap<OperationDefinitionNode, OperationPlan | null>();
-  return (document, operation) =>
-    plans.getOrInsertComputed(operation, () => planOperation(schema, document, operation));
+/** The values of the variables in `@skip` and `@include` for which a plan holds. */
+type Conditions = ReadonlyMap<string, boolean>;
+
+interface PlanScope {
+  readonly fragments: Fragments;
+  readonly conditions: Conditions;
 }
 
-/**
- * Plans an operation of a valid document. Returns null if graphql-js must execute it, as with directives or abstract
- * types.
- */
+/** Plans an operation of a valid document. Returns null if graphql-js must execute it, as with abstract types or an unknown condition. */
 export function planOperation(
   schema: GraphQLSchema,
   document: DocumentNode,
   operation: OperationDefinitionNode,
+  conditions: Conditions = new Map(),
 ): OperationPlan | null {
   const type = schema.getRootType(operation.operation);
   if (type == null) return null;
   const fragments = indexFragments(document);
   try {
-    const root = planSelection([operation.selectionSet], type, fragments);
+    const root = planSelection([operation.selectionSet], type, { fragments, conditions });
     const coerceVariables = planVariables(schema, operation);
     return { schema, operation, fragments: Object.fromEntries(fragments), coerceVariables, root };
   } catch (error) {
@@ -142,12 +143,12 @@ export function planOperation(
 function planSelection(
   selectionSets: readonly SelectionSetNode[],
   type: GraphQLObjectType,
-  fragments: Fragments,
+  scope: PlanScope,
 ): SelectionPlan {
   const definitions = type.getFields();
-  const visitSelection = (selection: SelectionNode) => assertAlwaysApplies(selection, type, fragments);
+  const visitSelection = (selection: SelectionNode) => isSelected(selection, type, scope);
 
-  const collected = collectFields(selectionSets, fragments, visitSelection);
+  const collected = collectFields(selectionSets, scope.fragments, visitSelection);
   const fields = [...collected].map(([key, nodes]) => {
     // Assigning this key would set the prototype of the result.
     if (key === '__proto__') throw new NotPlannable();
@@ -157,7 +158,7 @@ function planSelection(
 
     const field = definitions[name] ?? metaFields.get(name);
     if (field === undefined) throw new NotPlannable();
-    return planField({ name, key, nodes, field, parentType: type }, fragments);
+    return planField({ name, key, nodes, field, parentType: type }, scope);
   });
   const earlyFields = fields.filter((field) => 'field' in field).filter(canBeginEarly);
   return { type, fields, earlyFields };
@@ -176,17 +177,37 @@ export const metaFields: ReadonlyMap<string, GraphQLField<unknown, unknown>> = n
   [SchemaMetaFieldDef, TypeMetaFieldDef].map((field) => [field.name, field]),
 );
 
-/** @throws NotPlannable if a selection has a directive, or a type condition that names another type */
-function assertAlwaysApplies(selection: SelectionNode, type: GraphQLObjectType, fragments: Fragments): void {
-  if (selection.directives !== undefined && selection.directives.length > 0) throw new NotPlannable();
+/** @throws NotPlannable if a selection has a type condition that names another type, or like `excludes` */
+function isSelected(selection: SelectionNode, type: GraphQLObjectType, scope: PlanScope): boolean {
+  if (selection.directives?.some((directive) => excludes(directive, scope.conditions)) === true) return false;
 
-  const condition = findTypeCondition(selection, fragments);
-  if (condition !== undefined && condition !== type.name) throw new NotPlannable();
+  const typeCondition = findTypeCondition(selection, scope.fragments);
+  if (typeCondition !== undefined && typeCondition !== type.name) throw new NotPlannable();
+  return true;
+}
+
+/** The value of the argument `if` at which each directive excludes its selection. */
+const excludingValues: ReadonlyMap<string, boolean> = new Map([
+  [GraphQLSkipDirective.name, true],
+  [GraphQLIncludeDirective.name, false],
+]);
+
+/** @throws NotPlannable for another directive than `@skip` and `@include`, or for a variable that `conditions` lacks */
+function excludes(directive: DirectiveNode, conditions: Conditions): boolean {
+  const excludingValue = excludingValues.get(directive.name.value);
+  if (excludingValue === undefined) throw new NotPlannable();
+
+  const argument = directive.arguments?.[0]?.value;
+  if (argument?.kind === Kind.BOOLEAN) return argument.value === excludingValue;
+
+  const value = argument?.kind === Kind.VARIABLE ? conditions.get(argument.name.value) : undefined;
+  if (value === undefined) throw new NotPlannable();
+  return value === excludingValue;
 }
 
 function planField(
   selected: Pick<FieldPlan, 'name' | 'key' | 'nodes' | 'field' | 'parentType'>,
-  fragments: Fragments,
+  scope: PlanScope,
 ): FieldPlan {
   const { field, nodes } = selected;
   const resolve: PropertyResolver = field.resolve ?? defaultFieldResolver;
@@ -199,7 +220,7 @@ function planField(
     resolve: onlyReadsSource ? null : resolve,
     read: resolve.read ?? null,
     coerceArguments: planArguments(field, nodes[0]),
-    shape: planShape(field.type, (type) => planSelection(selectionSets, type, fragments)),
+    shape: planShape(field.type, (type) => planSelection(selectionSets, type, scope)),
     plainLeaf: field.args.length > 0 ? null : plainLeaf,
     isPermitted: resolve.isPermitted ?? neverPermitted,
   };

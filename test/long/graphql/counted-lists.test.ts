@@ -61,6 +61,7 @@ test.each(transports)('the limit is exact over $name', async ({ open }) => {
   for (const transport of [enough, short]) transport.dispose();
 });
 
+/** With this hook, graphql-js executes. */
 const observer: ApolloServerPlugin = {
   requestDidStart: async () => ({ executionDidStart: async () => ({ willResolveField() {} }) }),
 };
@@ -69,7 +70,7 @@ test.each([
   { name: 'direct execution', options: { settings: { directExecution: true } } },
   { name: 'a plugin that observes resolvers', options: { plugins: [observer] } },
   {
-    name: 'graphql-js, for a directive',
+    name: 'a directive',
     text: `query ($all: Boolean = true) { artists { nodes { ... @include(if: $all) { ${albums} } } } }`,
   },
   {
@@ -116,8 +117,8 @@ test('the message names the list that costs most, by its aliases', async () => {
 });
 
 test('the rows of a list are summed over its parents also if graphql-js executes the operation', async () => {
-  const gateway = await start(cost - 1);
-  const { body } = await gateway.post(`{ artists @skip(if: false) { nodes { ${albums} } } }`);
+  const gateway = await start(cost - 1, { plugins: [observer] });
+  const { body } = await gateway.post(`{ artists { nodes { ${albums} } } }`);
   expect(body.errors).toEqual([exceeded(cost - 1, 'artists.nodes.albums.nodes.tracks')]);
 });
 
@@ -143,16 +144,14 @@ const update = (key: string, selection: string) =>
 
 describe('in the result of a mutation', () => {
   const first = update('a', 'albums { nodes { tracks { nodes { id a: id b: id name } } } }');
+  const text = `mutation { ${first} ${update('b', 'albums { nodes { id } }')} }`;
 
   test.each([
-    ['a plan', `mutation { ${first} ${update('b', 'albums { nodes { id } }')} }`],
-    [
-      'graphql-js',
-      `mutation ($x: Boolean = true) { ${first} ${update('b', 'albums @include(if: $x) { nodes { id } }')} }`,
-    ],
-  ])('only the list fails, with %s', async (_, text) => {
+    ['a plan', {}],
+    ['graphql-js', { plugins: [observer] }],
+  ])('only the list fails, with %s', async (_, options) => {
     // One list of tracks fits, and the albums of the second mutation.
-    const gateway = await start(2 * 24 + 2 * 12 + 50 + 4);
+    const gateway = await start(2 * 24 + 2 * 12 + 50 + 4, options);
     const { body } = await gateway.post(text);
     expect(body.data).toMatchObject({
       a: {

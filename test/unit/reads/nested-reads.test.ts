@@ -46,11 +46,11 @@ function answer({ kind, space }: Read): unknown {
   return { row: rows[0], page: { rows }, count: 0, groups: [] }[kind];
 }
 
-/** Returns a function that executes the query, and resolves to its reads. A query with directives has no plan. */
-function prepare(query: string, served = schema) {
+/** Returns a function that executes the query, and resolves to its reads. */
+function prepare(query: string, { served = schema, executor = 'a plan' } = {}) {
   const document = parse(query);
   const operation = getOperationAST(document);
-  const plan = operation && planOperation(served, document, operation);
+  const plan = executor === 'a plan' && operation && planOperation(served, document, operation);
 
   return async (variableValues = {}): Promise<readonly Read[]> => {
     const reads: Read[] = [];
@@ -109,7 +109,7 @@ describe('the fields of a read', () => {
     const { resolve = () => '' } = field;
     field.resolve = (...args) => resolve(...args);
 
-    const [read] = await prepare('{ films { edges { cursor node { title } } } }', wrapped)();
+    const [read] = await prepare('{ films { edges { cursor node { title } } } }', { served: wrapped })();
     expect(listFields(read)).toBe('all');
   });
 });
@@ -119,12 +119,13 @@ test('a page has an extra row only for pageInfo', async () => {
   expect(await run()).toMatchObject([{ limit: 5 }, { limit: 6 }]);
 });
 
-test.each(['', '@skip(if: false)'])(
-  'parents share the parsed arguments of their own execution %s',
-  async (directive) => {
-    const run = prepare(`query ($min: Int) { films ${directive} { nodes {
+test.each(['a plan', 'graphql-js'])(
+  'parents share the parsed arguments of their own execution, with %s',
+  async (executor) => {
+    const query = `query ($min: Int) { films { nodes {
     reviews(filter: { stars: { gte: $min } }, orderBy: { field: STARS, thenBy: { field: BODY } }) {
-      nodes { id } totalCount groups { sum { stars } } } } } }`);
+      nodes { id } totalCount groups { sum { stars } } } } } }`;
+    const run = prepare(query, { executor });
     const executions = await Promise.all([run({ min: 0 }), run({ min: 1 })]);
 
     for (const [min, [, ...nested]] of executions.entries()) {

@@ -12,7 +12,8 @@ import {
 } from 'graphql';
 import { expect, test } from 'vitest';
 import { executePlan } from '../../../../src/graphql/execution/execute-plan.js';
-import { planOperation, type OperationPlan } from '../../../../src/graphql/execution/plan.js';
+import type { OperationPlan } from '../../../../src/graphql/execution/plan.js';
+import { createPlanner } from '../../../../src/graphql/execution/planner.js';
 
 /*
  * Compares a plan with graphql-js for generated documents and results of fields: a value, a promise, null, an error that is
@@ -157,17 +158,34 @@ const leaf = fc.constantFrom(
   '__typename',
 );
 
+const condition = fc.oneof(
+  { weight: 3, arbitrary: fc.constant('') },
+  {
+    weight: 1,
+    arbitrary: fc.constantFrom(
+      '@skip(if: $a)',
+      '@include(if: $a)',
+      '@skip(if: $b) @include(if: $a)',
+      '@skip(if: true)',
+      '@include(if: true)',
+    ),
+  },
+);
+const joined = (...parts: readonly fc.Arbitrary<string>[]) =>
+  fc.tuple(...parts).map((texts) => texts.join(' '));
+
 function selectionOf(depth: number): fc.Arbitrary<string> {
-  const leaves = fc.array(leaf, { minLength: 1, maxLength: 3 });
+  const leaves = fc.array(joined(leaf, condition), { minLength: 1, maxLength: 3 });
   if (depth === 0) return leaves.map((fields) => `{ ${fields.join(' ')} }`);
   const inner = selectionOf(depth - 1);
-  const nested = fc
-    .tuple(fc.constantFrom('node', 'other: node', 'mustNode', 'nodes', 'others: nodes'), inner)
-    .map((parts) => parts.join(' '));
+  const nested = joined(
+    fc.constantFrom('node', 'other: node', 'mustNode', 'nodes', 'others: nodes'),
+    condition,
+    inner,
+  );
   const fragment = fc.oneof(
-    inner.map((selection) => `... on Node ${selection}`),
-    inner.map((selection) => `... ${selection}`),
-    fc.constant('...Common'),
+    joined(fc.constantFrom('... on Node', '...'), condition, inner),
+    joined(fc.constant('...Common'), condition),
   );
   return fc
     .tuple(leaves, fc.array(fc.oneof(nested, nested, fragment), { maxLength: 2 }))
@@ -175,7 +193,7 @@ function selectionOf(depth: number): fc.Arbitrary<string> {
 }
 
 const roots = (objects: readonly string[], plain: readonly string[]): fc.Arbitrary<string> => {
-  const object = fc.tuple(fc.constantFrom(...objects), selectionOf(2)).map((parts) => parts.join(' '));
+  const object = joined(fc.constantFrom(...objects), condition, selectionOf(2));
   const field = fc.oneof(
     { weight: 4, arbitrary: object },
     { weight: 1, arbitrary: fc.constantFrom(...plain) },
@@ -189,18 +207,19 @@ const query = roots(
 );
 const mutation = roots(['node', 'other: node', 'mustNode'], ['count', 'two: count(of: [2])', 'name']);
 const common = 'fragment Common on Node { name node { id ... on Node { count } } }';
+const declared = '($id: ID = "1", $a: Boolean = true, $b: Boolean = false)';
 const documents = fc
   .oneof(
-    query.map((fields) => `query ($id: ID = "1") { ${fields} } ${common}`),
-    mutation.map((fields) => `mutation ($id: ID = "1") { ${fields} } ${common}`),
+    query.map((fields) => `query ${declared} { ${fields} } ${common}`),
+    mutation.map((fields) => `mutation ${declared} { ${fields} } ${common}`),
   )
   .map((text) => parse(text));
 
 const variableValues = fc.constantFrom<Record<string, unknown>>(
   {},
-  { id: 'abc' },
-  { id: 7 },
-  { id: null },
+  { id: 'abc', a: false },
+  { id: 7, a: true, b: true },
+  { id: null, a: false, b: true },
   { id: {} },
 );
 
@@ -219,9 +238,21 @@ function nullsOf({ data, errors = [] }: ExecutionResult): ReadonlySet<string> {
   );
 }
 
-function planned(of: GraphQLSchema, document: DocumentNode): OperationPlan {
+type Variables = Record<string, unknown>;
+
+/** Returns the function that finds the plan of a document for the variables of a request. */
+function planFinder(of: GraphQLSchema, document: DocumentNode) {
   const operation = getOperationAST(document);
-  const plan = operation == null ? null : planOperation(of, document, operation);
+  if (operation == null) throw new Error('The document has no operation');
+  const findPlan = createPlanner(of);
+  return (variables: Variables = {}) => findPlan({ document, operation, variables });
+}
+
+function planned(of: GraphQLSchema, document: DocumentNode, variables: Variables = {}): OperationPlan {
+  const findPlan = planFinder(of, document);
+  // The plan for the defaults must not serve other values.
+  findPlan();
+  const plan = findPlan(variables);
   if (plan === null) throw new Error('The document has no plan');
   return plan;
 }
@@ -230,7 +261,7 @@ test('the result of a plan equals that of graphql-js', async () => {
   let failed = 0;
   await fc.assert(
     fc.property(documents, variableValues, fates, async (document, variables, fate) => {
-      const plan = planned(schema, document);
+      const plan = planned(schema, document, variables);
       const input = { contextValue: fate, variableValues: variables };
       const expected = await execute({ schema, document, ...input });
       const actual = await executePlan(plan, input);
@@ -243,15 +274,33 @@ test('the result of a plan equals that of graphql-js', async () => {
   expect(failed).toBeGreaterThan(20);
 });
 
+const named = buildSchema('directive @other(if: Boolean) on FIELD type Query { name: String }');
+const skipping = 'query ($no: Boolean = true) { name @skip(if: $no) }';
+
 test.each([
-  ['directives', 'query ($no: Boolean!) { name @skip(if: $no) }'],
-  ['the response key __proto__', '{ __proto__: name }'],
-])('graphql-js executes %s', (_, text) => {
-  const named = buildSchema('type Query { name: String }');
-  const document = parse(text);
-  const operation = getOperationAST(document);
-  if (operation == null) throw new Error('The document has no operation');
-  expect(planOperation(named, document, operation)).toBeNull();
+  ['another directive', '{ name @other(if: true) }', {}],
+  ['a condition that is null', skipping, { no: null }],
+  ['a condition that is no boolean', skipping, { no: 'true' }],
+  ['a condition that is missing', 'query ($valueOf: Boolean!) { name @skip(if: $valueOf) }', {}],
+  ['the response key __proto__', '{ __proto__: name }', {}],
+])('graphql-js executes %s', (_, text, variables) => {
+  expect(planFinder(named, parse(text))(variables)).toBeNull();
+});
+
+test('an operation keeps the plans for eight combinations of its conditions', () => {
+  const names = ['a', 'b', 'c', 'd'];
+  const definitions = names.map((name) => `$${name}: Boolean!`).join(' ');
+  const fields = names.map((name) => `${name}: name @skip(if: $${name})`).join(' ');
+  const findPlan = planFinder(named, parse(`query (${definitions}) { ${fields} }`));
+  const combinations = Array.from({ length: 16 }, (_, bits) =>
+    Object.fromEntries(names.map((name, index) => [name, (bits & (1 << index)) !== 0])),
+  );
+
+  const plans = combinations.map((variables) => findPlan(variables));
+  expect(new Set(plans.slice(0, 8)).size).toBe(8);
+  expect(plans.indexOf(null)).toBe(8);
+  for (const [index, variables] of combinations.entries()) expect(findPlan(variables)).toBe(plans[index]);
+  expect(new Set(plans.slice(8))).toEqual(new Set([null]));
 });
 
 test('a plan reads the schema as graphql-js does', async () => {
