@@ -10,6 +10,7 @@ import type { RowSortKey } from '../../records/query/order.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import type { SharedMoment } from '../../records/query/read.js';
 import { getFieldType } from '../../records/values/field-types.js';
+import { serializeStored } from '../../records/values/scalars.js';
 import { formatFailure } from '../failure.js';
 import type { FileFormat, FileJob } from '../file-job.js';
 import { incompleteMarker } from '../markers.js';
@@ -172,7 +173,7 @@ function createValueReader(space: Space, field: SpaceField): (row: Row) => unkno
   return (row) => {
     try {
       const value = readOutputValue(row, field);
-      return value === null ? null : scalar.serialize(value);
+      return value === null ? null : serializeStored(scalar, value);
     } catch (error) {
       // Unlike a GraphQL response, a file has no place for the error of one field. So the export fails, and names the row.
       if (error instanceof NodeLimitError) throw error;

@@ -5,6 +5,7 @@ import { readOutputValue, Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import { dateScalar } from '../values/date.js';
 import { getFieldType } from '../values/field-types.js';
+import { serializeStored } from '../values/scalars.js';
 import { isCustomRow } from './custom-rows.js';
 
 /*
@@ -34,7 +35,7 @@ export function readSentValue(row: Row, field: SpaceField): unknown {
   const value = readOutputValue(row, field);
   if (value === null || getUsualValueTest(field)(value)) return value;
   try {
-    getFieldType(field).scalar.serialize(value);
+    serializeStored(getFieldType(field).scalar, value);
     return value;
   } catch {
     const misfit = describeMisfit(value, field);

@@ -1,5 +1,13 @@
 import { inspect } from 'node:util';
-import { GraphQLError, GraphQLScalarType, Kind, print, type GraphQLLeafType, type ValueNode } from 'graphql';
+import {
+  GraphQLError,
+  GraphQLID,
+  GraphQLScalarType,
+  Kind,
+  print,
+  type GraphQLLeafType,
+  type ValueNode,
+} from 'graphql';
 import { isExactNumber, toCanonicalNumber } from './exact-number.js';
 
 /* The GraphQL scalars `BigInt`, `Decimal` and `Base64`, whose values are strings in JSON. */
@@ -100,6 +108,13 @@ export const base64Scalar = new GraphQLScalarType({
   coerceInputValue: (value) => parseBase64(value),
   coerceInputLiteral: (node) => parseBase64(node.kind === Kind.STRING ? node.value : null, node),
 });
+
+/** Converts a stored value for a response or a file. Throws if the scalar cannot represent it. */
+export function serializeStored(scalar: GraphQLLeafType, value: unknown): unknown {
+  // graphql-js would accept it, but no request could name a generated id beyond 2^53.
+  if (scalar === GraphQLID && typeof value === 'bigint') throw new RangeError('The id is too large');
+  return scalar.coerceOutputValue(value);
+}
 
 export function isAcceptedBy(scalar: GraphQLLeafType, value: unknown): boolean {
   try {

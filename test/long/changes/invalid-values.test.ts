@@ -157,7 +157,11 @@ test('an id beyond 2^53 is an error of its row, and of the references to it', as
   expect(await readExtensions('{ part(id: 100) { thingId } }')).toMatchObject([
     { code, space: 'parts', id: '100' },
   ]);
+  expect(await readExtensions('{ parts { groups(by: [THING_ID]) { by { thingId } } } }')).toMatchObject([
+    { code },
+  ]);
   expect(await download(ann, 'things.csv?columns=id')).toContain(code);
+  expect(await download(ann, 'parts.csv?columns=thingId')).toContain(code);
   expect(await readFirstResult(`subscription { thingChanged(after: "${start}", ${filter}) { id } }`)).toBe(
     code,
   );
