@@ -82,11 +82,12 @@ local function is_candidate(peer)
     return done and ballot[box.iproto.key.BALLOT][box.iproto.ballot_key.CAN_LEAD]
 end
 
-local function assert_candidates()
+-- A replica that has just restarted is no candidate until it has caught up.
+local function wait_for_candidates()
     for id, replica in pairs(box.info.replication) do
-        if id ~= box.info.id and not (replica.upstream and is_candidate(replica.upstream.peer)) then
-            error(('%s cannot lead: restart it with failover: election first'):format(replica.name or replica.uuid), 0)
-        end
+        wait_until(function()
+            return id == box.info.id or (replica.upstream and is_candidate(replica.upstream.peer))
+        end, ('%s cannot lead: restart it with failover: election first'):format(replica.name or replica.uuid))
     end
 end
 
@@ -115,7 +116,7 @@ return {
         return with_writes_held(lead)
     end,
     resign = function()
-        assert_candidates()
+        wait_for_candidates()
         return with_writes_held(resign)
     end,
 }
