@@ -315,10 +315,15 @@ test(
     box.begin()
     for id = 1, 350 do box.space.tokens:insert({'t' .. id, time(...)}) end
     box.space.tokens:insert({'forever'})
-    box.commit()
-    box.space.tokens:before_replace(function(old) return old and old.id == 't1' and old or nil end)`,
+    box.commit()`,
       past,
     );
+    // On each node, because any of them can lead when the rows expire.
+    const keepFirstToken = `if box.space.tokens == nil then return false end
+      box.space.tokens:before_replace(function(old, new) return old and old.id == 't1' and old or new end)
+      return true`;
+    for (const name of cluster().names)
+      await waitFor(`${name} has the space`, () => cluster().evaluate(name, keepFirstToken));
     const existing = { existing: true, expires: 'until', fields: fieldsOf('id:string until:datetime?') };
     await declare({ ...releasedSpaces, tokens: existing, files: existing });
     const { output } = await command('plan');
