@@ -16,7 +16,8 @@ cases:
       request: 'mutation { addPayment(input: { sum: 100, idempotencyKey: "add" }) { bookmark payment { id } } }'
       data: { addPayment: { bookmark: $bookmark, payment: { id: $id } } }
       except:
-        plain-sharded: { errors: [{ code: BAD_USER_INPUT, message: AddPaymentInput.id }] }
+        plain-sharded:
+          { errors: [{ code: BAD_USER_INPUT, message: '"AddPaymentInput" to include required field "id"' }] }
     - *add
     - request: '{ payments(filter: { sum: { eq: 100 } }) { totalCount } }'
       data: { payments: { totalCount: 1 } }
@@ -70,7 +71,14 @@ cases:
         updatePayments: { payments: [{ sum: 9 }, { sum: 11 }] }
         removePayments: { payments: [{ sum: 12 }] }
       except:
-        plain-sharded: { errors: [&noId { code: BAD_USER_INPUT, message: NewPaymentInput.id }, *noId] }
+        plain-sharded:
+          {
+            errors:
+              [
+                &noId { code: BAD_USER_INPUT, message: '"NewPaymentInput" to include required field "id"' },
+                *noId,
+              ],
+          }
     - *many
     - request: 'mutation { updatePayments(input: { payments: [{ id: 8, sum: 9 }, { id: 10, sum: 11 }], idempotencyKey: "update-many" }) { bookmark } }'
       errors: *reused

@@ -30,7 +30,14 @@ cases:
     - request: 'mutation { addParcels(input: { parcels: [{ weight: 8 }, { weight: 7 }] }) { parcels { id weight } } }'
       data: { addParcels: { parcels: [{ id: $a, weight: 8 }, { id: $b, weight: 7 }] } }
       except:
-        plain-sharded: { errors: [&noId { code: BAD_USER_INPUT, message: NewParcelInput.id }, *noId] }
+        plain-sharded:
+          {
+            errors:
+              [
+                &noId { code: BAD_USER_INPUT, message: '"NewParcelInput" to include required field "id"' },
+                *noId,
+              ],
+          }
     - request: |-
         mutation ($a: ID!, $b: ID!) {
           updateParcels(input: { parcels: [{ id: $b, weight: 9, expected: { weight: 7 } }, { id: $a, boxId: $b }] }) {

@@ -44,7 +44,8 @@ cases:
     - request: 'mutation { addOrder(input: { total: 1 }) { bookmark order { id total note } } }'
       data: { addOrder: { bookmark: $bookmark, order: { id: $id, total: 1, note: null } } }
       except:
-        plain-sharded: { errors: [{ code: BAD_USER_INPUT, message: AddOrderInput.id }] }
+        plain-sharded:
+          { errors: [{ code: BAD_USER_INPUT, message: '"AddOrderInput" to include required field "id"' }] }
     - request: 'query ($id: ID!, $bookmark: String) { order(id: $id, read: { consistency: REPLICA, bookmark: $bookmark }) { id } }'
       data: { order: { id: $id } }
     - request: |-
