@@ -1,11 +1,14 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { waitFor } from '../../../../tools/testkit/wait-for.js';
-import { useCluster, withSettings } from '../../../support/cluster.js';
-import { startGateway, type TestGateway } from '../../../support/gateway.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { useCluster, withSettings } from '../../support/cluster.js';
+import { startGateway, type TestGateway } from '../../support/gateway.js';
 
-/* Own mutations that read, decide and write, without `expected`, through two gateways at once. */
+/*
+ * Own mutations that read, decide and write, without `expected`, through two gateways at once. Serial, because 200 calls on
+ * one row must end within one deadline, and other clusters slow them down tenfold.
+ */
 
 const id = { name: 'id', type: 'unsigned' };
 const upTo = (last: number) => Array.from({ length: last }, (_, at) => at + 1);
