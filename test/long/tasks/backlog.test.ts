@@ -48,8 +48,6 @@ let lastId = 0;
 
 const lua = (chunk: string, ...args: unknown[]) => cluster().evaluate('a1', chunk, ...args);
 const command = (line: string) => run(line.split(' '), { CLUSTER_CONFIG: cluster().definition.path });
-const waitUntilIdle = () =>
-  waitFor('all changes have had their tasks', () => lua(isKindIdle, 'onUser'), patience);
 const readShare = async () =>
   Number(await lua(`return require('records.tasks.backlogs').get_share('onUser', 'users')`));
 const countFailed = () => lua(`return box.space['records.task_kinds']:get('onUser').failed`);
@@ -65,6 +63,19 @@ async function waitUntilHeldUp(): Promise<void> {
     const before = share;
     await waitFor(`the backlog grows beyond ${before}`, async () => (await readShare()) > before);
     share = await readShare();
+  }
+}
+
+/** Resolves when all changes have had their tasks. One row's 5,000 tasks run one after another, so again only a standstill is a failure. */
+async function waitUntilIdle(): Promise<void> {
+  const isIdle = () => lua(isKindIdle, 'onUser');
+  const countCalls = () => probe.listCalls('onUser').length;
+  while (!(await isIdle())) {
+    const before = countCalls();
+    await waitFor(
+      `a task follows the first ${before}`,
+      async () => countCalls() > before || (await isIdle()),
+    );
   }
 }
 
