@@ -29,6 +29,8 @@ export class Lookup {
   extent = unknownExtent;
   /** True if a change that the result does not include can have altered it. */
   isOutdated = false;
+  /** The id of the last run that may use the kept result, whatever changes arrive during its execution. */
+  offeredTo: symbol | null = null;
 
   constructor(key: Id, group: LookupGroup) {
     this.key = key;

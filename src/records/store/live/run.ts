@@ -28,18 +28,16 @@ interface RunScope extends Pick<StoreOperation, 'observer'> {
   readonly createWatchedRead: (sample: Read) => WatchedRead;
 }
 
-/** A result that is at hand, or on its way. */
-interface Offer {
+/** A lookup that this run has sent. */
+interface SentLookup {
   readonly lookup: Lookup;
-  readonly result: Promise<ReadResult> | ReadResult;
-  /** False if the result is kept from an earlier run. */
-  readonly isSent: boolean;
+  readonly result: Promise<ReadResult>;
 }
 
 /** What one run does with a `WatchedRead`. */
 interface ReadUse {
   readonly watched: WatchedRead;
-  readonly offers: Map<unknown, Offer>;
+  readonly sentLookups: Map<unknown, SentLookup>;
   /** The lookups that the execution has asked for. */
   readonly usedLookups: Map<unknown, Lookup>;
   /** The indexes of the fields that the execution has accessed in the returned rows. */
@@ -72,6 +70,8 @@ export class LiveRun {
   /** True if a read has needed a long scan or many replies. Final after `finish`. */
   isLong = false;
 
+  /** Lookups note this id, because a reference to the run would keep it in memory. */
+  readonly #id = Symbol('run');
   readonly #scope: RunScope;
   readonly #mode: ReadMode;
   readonly #groupBudget = new GroupBudget();
@@ -92,16 +92,14 @@ export class LiveRun {
   resend(watched: WatchedRead, { key }: Lookup): Promise<unknown> {
     const { result } = this.#send(this.#getUse(watched), key);
     // The execution gets the error, if it still asks for this lookup.
-    return Promise.resolve(result).catch(() => null);
+    return result.catch(() => null);
   }
 
   /** Offers the results of the previous run that are neither outdated nor sent again. */
   reuseResults(): void {
-    for (const { watched, offers } of this.#usesByText.values()) {
-      for (const [mapKey, lookup] of watched.lookups) {
-        const { result, isOutdated } = lookup;
-        if (result !== undefined && !isOutdated && !offers.has(mapKey))
-          offers.set(mapKey, { lookup, result, isSent: false });
+    for (const { watched } of this.#usesByText.values()) {
+      for (const lookup of watched.lookups.values()) {
+        if (!lookup.isOutdated) lookup.offeredTo = this.#id;
       }
     }
   }
@@ -115,14 +113,9 @@ export class LiveRun {
 
     const use = this.#findUse(read);
     const key = getLookupKey(read);
-    const mapKey = toMapKey(key);
-    const offer = use.offers.get(mapKey) ?? this.#send(use, key);
-    const isFirstUse = !use.usedLookups.has(mapKey);
-    use.usedLookups.set(mapKey, offer.lookup);
-    if (offer.isSent) this.usedGroups.set(offer.lookup.group, use.watched);
     try {
-      const result = await offer.result;
-      if (isFirstUse) chargeLookup(operation, offer);
+      let result = this.#useKeptResult(use, key, operation);
+      if (result === undefined) result = await this.#useSentResult(use, key, operation);
       return observeRows(result, read.space, use.usedFields);
     } catch (error) {
       this.errors.push(error);
@@ -143,6 +136,36 @@ export class LiveRun {
     return reads;
   }
 
+  /** Returns undefined unless `reuseResults` has offered a result, and the lookup was not sent again. */
+  #useKeptResult(use: ReadUse, key: Id, operation: StoreOperation): ReadResult | undefined {
+    const mapKey = toMapKey(key);
+    const lookup = use.watched.lookups.get(mapKey);
+    const isOffered = lookup?.offeredTo === this.#id && !use.sentLookups.has(mapKey);
+    if (!isOffered || lookup.result === undefined) return undefined;
+
+    if (!use.usedLookups.has(mapKey)) {
+      use.usedLookups.set(mapKey, lookup);
+      chargeBytes(operation, lookup);
+    }
+    return lookup.result;
+  }
+
+  async #useSentResult(use: ReadUse, key: Id, operation: StoreOperation): Promise<ReadResult> {
+    const mapKey = toMapKey(key);
+    const sent = use.sentLookups.get(mapKey) ?? this.#send(use, key);
+    const { lookup } = sent;
+    const isFirstUse = !use.usedLookups.has(mapKey);
+    use.usedLookups.set(mapKey, lookup);
+    this.usedGroups.set(lookup.group, use.watched);
+
+    const result = await sent.result;
+    if (isFirstUse) {
+      operation.meter?.addExamined(lookup.examinedRows);
+      chargeBytes(operation, lookup);
+    }
+    return result;
+  }
+
   #findUse(requested: Read): ReadUse {
     for (const use of this.#recentUses) if (areAlike(use.watched.lastRequested, requested)) return use;
 
@@ -158,7 +181,7 @@ export class LiveRun {
   #addUse(text: string, watched: WatchedRead): ReadUse {
     const use: ReadUse = {
       watched,
-      offers: new Map(),
+      sentLookups: new Map(),
       usedLookups: new Map(),
       usedFields: new Set(),
       sending: null,
@@ -174,7 +197,7 @@ export class LiveRun {
     return use;
   }
 
-  #send(use: ReadUse, key: Id): Offer {
+  #send(use: ReadUse, key: Id): SentLookup {
     const { watched } = use;
     use.sending ??= this.#startGroup(use);
     const { group, operation } = use.sending;
@@ -188,9 +211,9 @@ export class LiveRun {
       if (isPage(result) && watched.bounds !== null) lookup.extent = watched.bounds.measure(result.rows);
       return result;
     };
-    const offer = { lookup, result: this.#scope.reader.read(read, operation).then(receive), isSent: true };
-    use.offers.set(toMapKey(key), offer);
-    return offer;
+    const sent = { lookup, result: this.#scope.reader.read(read, operation).then(receive) };
+    use.sentLookups.set(toMapKey(key), sent);
+    return sent;
   }
 
   /** The lookups of a group have one operation, so that they are one job for the batcher. */
@@ -230,8 +253,7 @@ function assertLiveMode({ target, assurance }: ReadMode): void {
 }
 
 /** Counts a result for the limits of the query, which holds only the results that it uses. @throws BytesExceededError */
-function chargeLookup(operation: StoreOperation, { lookup, isSent }: Offer): void {
-  if (isSent) operation.meter?.addExamined(lookup.examinedRows);
+function chargeBytes(operation: StoreOperation, lookup: Lookup): void {
   if (lookup.bytes === 0) return;
 
   // Turns on the size check of the response, also if this lookup's share is too small to count.

@@ -40,24 +40,22 @@ export class WatchIndex<T> {
 
   /** Stores an item under the keys of a watch. Returns the function that removes the item. */
   add({ space, filter, span, onlyFields }: IndexedFilter, item: T): () => void {
-    const locations = buildWatchKeys(space, filter, span).flatMap(
-      ({ equalityFields, suffixScheme, keys }) => {
-        const fieldNames = equalityFields.map((field) => field.name);
-        const tableId = [fieldNames, suffixScheme.id, onlyFields].join(';');
-        const table = this.#tables.getOrInsertComputed(tableId, () => ({
-          equalityFields,
-          suffixScheme,
-          onlyFields,
-          itemsByKey: new Map(),
-        }));
+    const locations = buildWatchKeys(space, filter, span).map(({ equalityFields, suffixScheme, keys }) => {
+      const fieldNames = equalityFields.map((field) => field.name);
+      const tableId = [fieldNames, suffixScheme.id, onlyFields].join(';');
+      const table = this.#tables.getOrInsertComputed(tableId, () => ({
+        equalityFields,
+        suffixScheme,
+        onlyFields,
+        itemsByKey: new Map(),
+      }));
 
-        for (const key of keys) addToTable(table, key, item);
-        return keys.map((key) => ({ tableId, key }));
-      },
-    );
+      for (const key of keys) table.itemsByKey.getOrInsertComputed(key, createSet<T>).add(item);
+      return { tableId, keys };
+    });
 
     return () => {
-      for (const { tableId, key } of locations) this.#remove(tableId, key, item);
+      for (const { tableId, keys } of locations) this.#remove(tableId, keys, item);
     };
   }
 
@@ -71,20 +69,20 @@ export class WatchIndex<T> {
     }
   }
 
-  #remove(tableId: string, key: string, item: T): void {
+  #remove(tableId: string, keys: readonly string[], item: T): void {
     const table = this.#tables.get(tableId);
     if (table === undefined) return;
 
-    const items = table.itemsByKey.get(key);
-    items?.delete(item);
-    if (items?.size === 0) table.itemsByKey.delete(key);
+    for (const key of keys) {
+      const items = table.itemsByKey.get(key);
+      items?.delete(item);
+      if (items?.size === 0) table.itemsByKey.delete(key);
+    }
     if (table.itemsByKey.size === 0) this.#tables.delete(tableId);
   }
 }
 
-function addToTable<T>({ itemsByKey }: KeyTable<T>, key: string, item: T): void {
-  itemsByKey.getOrInsertComputed(key, () => new Set<T>()).add(item);
-}
+const createSet = <T>(): Set<T> => new Set();
 
 function dependsOnChange(
   { onlyFields }: KeyTable<unknown>,
