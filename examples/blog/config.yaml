@@ -28,6 +28,7 @@ roles_cfg:
     # The claim `sub` of a token is the id of its user.
     spaces:
       users:
+        read: true
         write: { id: { claim: sub } }
         # signUp adds users.
         add: false
@@ -96,6 +97,7 @@ roles_cfg:
           - { name: user_id, type: unsigned, references: users, default: { claim: sub } }
           - { name: claps, type: unsigned, max: 50, default: 0 }
       follows:
+        read: true
         write: { follower_id: { claim: sub } }
         key: [follower_id, author_id]
         fields:

@@ -9,6 +9,8 @@ roles_cfg:
         hr: ['*:write', 'staff:manage']
     spaces:
       offices:
+        read: true
+        write: { permission: 'staff:manage' }
         label: [city]
         fields:
           - { name: id, type: unsigned }
@@ -16,6 +18,8 @@ roles_cfg:
         rows: [[1, Oslo], [2, Rome]]
 
       departments:
+        read: true
+        write: { permission: 'staff:manage' }
         fields:
           - { name: id, type: unsigned }
           - { name: title, type: string, unique: true, collation: unicode_ci }
@@ -31,6 +35,7 @@ roles_cfg:
           by_hr_or_self: { or: [by_hr, { login: { claim: sub } }] }
           pay_visible:
             { or: [by_hr_or_self, { ancestors: { login: { claim: sub }, status: { eq: ACTIVE } } }] }
+        read: true
         # A user who could change `login` or `manager_id` could gain access to salaries.
         write: by_hr
         remove: false # set the status LEFT, so that no other employee gets the login or the id

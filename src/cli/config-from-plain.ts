@@ -1,6 +1,6 @@
 /* Builds the config.yaml of `init --from-config`: that of a new project, with the nodes and passwords of a plain config.yaml. */
 import { isDeepStrictEqual } from 'node:util';
-import { toInlineYaml } from '../admin/adopt/inline-yaml.js';
+import { toInlineYaml } from '../base/inline-yaml.js';
 import { isLoopbackHost } from '../auth/loopback.js';
 import { formatAddress } from '../base/address.js';
 import { OperatorError, getErrorMessage } from '../base/errors.js';

@@ -21,6 +21,7 @@ interface ProjectChoices {
 /** Shows the forms that most projects need. */
 const sampleSpaceLines = [
   '# expenses:',
+  '#   read: { author: { claim: sub } }',
   '#   write: { author: { claim: sub } }',
   '#   update: { before: { status: { eq: OPEN } } }',
   '#   add: { status: { eq: OPEN } }',

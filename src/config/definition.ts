@@ -7,12 +7,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { AccessPolicy } from '../auth/access-policy.js';
 import { type DeclaredAccess, parseAccess } from '../auth/declared-access.js';
 import { asObject, isObject } from '../base/json.js';
+import { summarizeSpaceNames } from '../base/repeated-warnings.js';
 import { runAtOnce, type SlicedWork } from '../base/slices.js';
 import type { Isolation } from '../extensions/declaration.js';
 import { parseDeclarationInSlices } from '../records/declaration/declaration.js';
 import { parseRemovedSpaces } from '../records/declaration/former-names.js';
 import { hashDeclaration } from '../records/declaration/hash.js';
-import { addMissingRuleMistakes } from '../records/declaration/missing-rules.js';
+import { addMissingRules } from '../records/declaration/missing-rules.js';
 import { computeVariant, type DeclarationId } from '../records/declaration/variant.js';
 import { summarizeRuleMistakes } from '../records/model/rule-mistakes.js';
 import { listDeclaredSpaces, type Space } from '../records/model/space.js';
@@ -220,8 +221,9 @@ function* interpretRoleSettings(
   const hash = hashDeclaration(declaration, givenAccess, removedSpaces);
   yield;
   const variant = computeVariant(declaration, hash);
+  const project = { spaces: parsed.spaces, declaration: asObject(declaration), isSelectOnly };
   // The spread comes last. After a leading spread, V8 would create a hidden class for each space.
-  const spaces = addMissingRuleMistakes({ spaces: parsed.spaces, isSelectOnly }).map((space) => ({
+  const spaces = addMissingRules(project).map((space) => ({
     declarationHash: hash,
     declarationVariant: variant,
     ...space,
@@ -284,8 +286,8 @@ function reportDifferentSetting(instances: readonly Instance[], key: string, rep
 
 /** A mistake in the access rules of a space does not stop the gateway, but closes that space to clients. */
 function warnOfClosedSpaces(spaces: readonly Space[]): readonly string[] {
-  return summarizeRuleMistakes(spaces).map(
-    ({ text, spaceNames }) => `${text}; clients cannot access ${spaceNames.join(', ')} until this is fixed`,
+  return summarizeRuleMistakes(spaces).map(({ text, spaceNames }) =>
+    text.replace(/$/m, `; clients cannot access ${summarizeSpaceNames(spaceNames)} until this is fixed`),
   );
 }
 

@@ -5,6 +5,7 @@ import { WebSocket } from 'ws';
 import { parse, stringify } from 'yaml';
 import { listAllPermissions } from '../../src/auth/field-permissions.js';
 import { readClusterConfig } from '../../src/config/cluster-config.js';
+import { withOpenSpaces } from '../../tools/testkit/open-spaces.js';
 import type { TestCluster } from './cluster.js';
 import { audience, issuer, TokenIssuer } from './fakes/token-issuer.js';
 import { type TestGateway, startGateway } from './gateway.js';
@@ -74,7 +75,7 @@ export async function startWithTokens(
 /** Writes a config.yaml for a gateway whose declaration differs from that of the nodes. Resolves to its path. */
 export async function configWith(cluster: TestCluster, spaces: object): Promise<string> {
   const config = parse(await readFile(cluster.definition.path, 'utf8'));
-  config.roles_cfg['roles.records'].spaces = spaces;
+  config.roles_cfg['roles.records'].spaces = withOpenSpaces(spaces);
   const path = join(cluster.directory, `${crypto.randomUUID()}.yaml`);
   await writeFile(path, stringify(config));
   return path;

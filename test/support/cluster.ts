@@ -1,4 +1,5 @@
 import { afterAll, afterEach, beforeAll } from 'vitest';
+import { withOpenSpaces } from '../../tools/testkit/open-spaces.js';
 import { PrivateCluster, type PrivateClusterOptions } from '../../tools/testkit/private-cluster.js';
 import type { Adjust } from '../../tools/testkit/private-config.js';
 import { expectCleanLogs, expectRequestsToWork } from './final-checks.js';
@@ -29,12 +30,18 @@ const withFinalChecks = async (options: ClusterOptions): Promise<PrivateClusterO
   },
 });
 
-/** Adds settings of the role `roles.records`. */
-export const withSettings =
+/** Adds settings of the role `roles.records`, exactly as they are given. */
+export const withExactSettings =
   (settings: object): Adjust =>
   (config) => {
     Object.assign(Object(config['roles_cfg'])['roles.records'], settings);
   };
+
+/** Adds settings of the role `roles.records`. Their `spaces` get `true` for each rule that they need but lack. */
+export const withSettings = (settings: object): Adjust =>
+  withExactSettings(
+    'spaces' in settings ? { ...settings, spaces: withOpenSpaces(settings.spaces) } : settings,
+  );
 
 /** The first leader is writable before it has granted all functions. A gateway waits for that, but a test calls the nodes directly. */
 async function waitForGrants(cluster: PrivateCluster): Promise<void> {

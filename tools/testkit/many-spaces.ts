@@ -39,9 +39,11 @@ function declareSpace(index: number, fieldCount: number) {
 
   if (index === 0)
     return { fields, read: { status: { ne: 'CLOSED' } }, write: true, rows: [{ id: 1, title: 'First' }] };
+  const inherits = index % 4 === 1;
   return {
     fields,
-    ...(index % 4 === 1 && { read: { organization: 'readable' }, write: { organization: 'writable' } }),
+    read: inherits ? { organization: 'readable' } : true,
+    write: inherits ? { organization: 'writable' } : true,
     ...(index % 10 === 1 && { search: ['title'] }),
   };
 }

@@ -1,5 +1,5 @@
 import { formatAddress } from '../../base/address.js';
-import { toInlineYaml } from './inline-yaml.js';
+import { toInlineYaml } from '../../base/inline-yaml.js';
 import type { FieldEntry, Proposal, SpaceEntry } from './proposal.js';
 import { proposeRelation } from './relations.js';
 import type { ClusterLayout } from './shards.js';

@@ -85,7 +85,7 @@ export function renderFindings(findings: readonly CheckFinding[], paint: Paint):
 
 function toTableRows({ level, item, shard, text, fix }: CheckFinding): string[][] {
   const message = shard === undefined ? text : `${shard}: ${text}`;
-  const rows = [[level, item, message]];
+  const rows = message.split('\n').map((line, index) => (index === 0 ? [level, item, line] : ['', '', line]));
   if (fix !== null) rows.push(['', '', `Fix: ${fix}`]);
   return rows;
 }

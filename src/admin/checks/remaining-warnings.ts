@@ -10,7 +10,8 @@ export function omitRuleAndOptionWarnings(
   warnings: readonly string[],
   cluster: Configuration['cluster'],
 ): readonly string[] {
-  const ruleMistakes = summarizeRuleMistakes(cluster.spaces).map(({ text }) => text);
+  // A warning continues the first line of its mistake.
+  const ruleMistakes = summarizeRuleMistakes(cluster.spaces).flatMap(({ text }) => text.split('\n', 1));
   const optionWarnings = cluster.doubtfulOptions.flatMap((option) => warnOfOption(option) ?? []);
   const reportedMessages = [...ruleMistakes, ...optionWarnings];
 

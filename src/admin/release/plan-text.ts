@@ -85,7 +85,7 @@ function describeRebuilds(steps: readonly PlannedStep[]): readonly string[] {
 /** Returns the title, the indented lines and a blank line; or nothing if there are no lines. */
 function renderSection(title: string, lines: readonly string[]): readonly string[] {
   if (lines.length === 0) return [];
-  return [title, ...lines.map((line) => `  ${line}`), ''];
+  return [title, ...lines.map((line) => line.replaceAll(/^/gm, '  ')), ''];
 }
 
 /** Warns of requests that can fail while nodes and gateways have different files. */

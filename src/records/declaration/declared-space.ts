@@ -118,6 +118,7 @@ export function parseSpace(
     ruleLabels: new Map(),
     hasRules: false,
     ruleMistakes: [],
+    missingRules: [],
     updateCases: null,
     constraints: [],
     conditionalKeys: [],

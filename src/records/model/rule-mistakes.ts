@@ -1,8 +1,12 @@
-import { listDeclaredSpaces, type Space } from './space.js';
+import { formatPlainQuantity } from '../../base/quantities.js';
+import { listDeclaredSpaces, type RuleKind, type Space } from './space.js';
 
-/* One mistake makes each rule invalid that inherits it. Commands print the mistakes first, and then one line for all heirs of each. */
+/*
+ * One mistake makes each rule invalid that inherits it. Commands print the mistakes first, then one line for all heirs of each, and then
+ * one message with all missing rules.
+ */
 
-/** A message that begins with a path of config.yaml, and the spaces that are unavailable for this reason. */
+/** A message of one or more lines that begins with a path of config.yaml, and the spaces that are unavailable for this reason. */
 export interface RuleMistake {
   readonly text: string;
   readonly spaceNames: readonly string[];
@@ -16,11 +20,17 @@ export const describeInheritedMistake = (originalPath: string, heirPath: string)
 const findOriginalPath = (text: string): string | undefined =>
   /^(.+): is invalid, and \S+ inherits it$/s.exec(text)?.[1];
 
+export const describeMissingRule = (spaceName: string, kind: RuleKind): string =>
+  `spaces.${spaceName}.${kind}: is missing`;
+
+export const isMissingRule = (mistake: string): boolean => mistake.endsWith(': is missing');
+
 export function summarizeRuleMistakes(spaces: readonly Space[]): readonly RuleMistake[] {
   const causes: RuleMistake[] = [];
   const heirsByOriginalPath = new Map<string, readonly RuleMistake[]>();
   for (const { name, ruleMistakes } of listDeclaredSpaces(spaces)) {
     for (const text of ruleMistakes) {
+      if (isMissingRule(text)) continue;
       const mistake = { text, spaceNames: [name] };
       const originalPath = findOriginalPath(text);
       if (originalPath === undefined) causes.push(mistake);
@@ -28,7 +38,27 @@ export function summarizeRuleMistakes(spaces: readonly Space[]): readonly RuleMi
     }
   }
   const consequences = [...heirsByOriginalPath].flatMap(([path, heirs]) => foldHeirs(path, heirs));
-  return [...causes, ...consequences];
+  return [...causes, ...consequences, ...foldMissingRules(spaces)];
+}
+
+/** Lists the safe lines as YAML, below the names of their spaces. */
+function foldMissingRules(spaces: readonly Space[]): readonly RuleMistake[] {
+  const incompleteSpaces = listDeclaredSpaces(spaces).filter(({ missingRules }) => missingRules.length > 0);
+  const [first, ...others] = incompleteSpaces.flatMap(({ ruleMistakes }) =>
+    ruleMistakes.filter(isMissingRule),
+  );
+  if (first === undefined) return [];
+
+  const lines = [
+    others.length === 0 ? first : `${first}, like ${formatPlainQuantity(others.length, 'other rule')}`,
+    'Once a rule or a preset depends on the caller or the row, each space must say who reads and writes it.',
+    'Add these safe lines. The rule `true` instead allows all that the permissions of the space allow.',
+    ...incompleteSpaces.flatMap(({ name, missingRules }) => [
+      `  ${name}:`,
+      ...missingRules.map(({ kind, safeRule }) => `    ${kind}: ${safeRule} # or ${kind}: true`),
+    ]),
+  ];
+  return [{ text: lines.join('\n'), spaceNames: incompleteSpaces.map(({ name }) => name) }];
 }
 
 function foldHeirs(originalPath: string, heirs: readonly RuleMistake[]): readonly RuleMistake[] {

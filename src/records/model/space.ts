@@ -172,6 +172,8 @@ export interface Space {
   readonly hasRules: boolean;
   /** Messages about invalid rules, each beginning with the rule's path. If there are any, access to the space is refused. */
   readonly ruleMistakes: readonly string[];
+  /** The rules that the space needs, but lacks. Each also has an entry in `ruleMistakes`. */
+  readonly missingRules: readonly MissingRule[];
   /** Set if the rule `update` has `before` or `after`. Its entry in `rules` then only tells which conditions the cases have. */
   readonly updateCases: readonly UpdateCase[] | null;
   /** The constraints that the leader tests, apart from unique keys and references. */
@@ -208,6 +210,12 @@ export interface Space {
   readonly expires: SpaceField | null;
   /** The fields that refer to this space. */
   readonly referrers: readonly Referrer[];
+}
+
+export interface MissingRule {
+  readonly kind: RuleKind;
+  /** The YAML of a rule that users can paste: declaration/safe-rules.ts. */
+  readonly safeRule: string;
 }
 
 /** A foreign key, as seen from the space that it refers to. `space` names the space that has the `field`, which can be the same space. */
@@ -314,6 +322,10 @@ export function findRulePath({ name, rules }: Space, kind: RuleKind): string | n
   return rules.has(path) ? path : null;
 }
 
+/** False if a space has no `read` rule, or the rule `true`. */
+export const hasHidingRule = (space: Space): boolean =>
+  (space.rules.get(findRulePath(space, 'read') ?? '') ?? true) !== true;
+
 /** Returns the rule that a row must match for all of these kinds. */
 export const combineSpaceRules = (space: Space, kinds: readonly RuleKind[]): Rule => ({
   kind: 'and',
@@ -415,7 +427,6 @@ export const hasReferentialIntegrity = ({ isExisting, shardingKey }: Space): boo
  */
 export function alwaysHasTarget(space: Space, field: SpaceField, target: Space): boolean {
   const canHideField = field.permission !== null || field.readRule !== null;
-  const canHideTarget = findRulePath(target, 'read') !== null;
-  if (field.isNullable || canHideField || canHideTarget) return false;
+  if (field.isNullable || canHideField || hasHidingRule(target)) return false;
   return hasReferentialIntegrity(space) && hasReferentialIntegrity(target);
 }

@@ -13,6 +13,7 @@ import {
   type Permissions,
 } from '../model/permissions.js';
 import type { Rule, UpdateCase } from '../model/rule.js';
+import { isMissingRule } from '../model/rule-mistakes.js';
 import {
   canBeGenerated,
   findField,
@@ -127,9 +128,7 @@ export class Access implements Viewpoint {
       // A mistake has the form "<path in config.yaml>: <problem>".
       const [mistakePath = ''] = mistake.split(': ', 1);
       const place = nameFieldInPath(mistakePath, space);
-      const problem = mistake.includes(': is missing')
-        ? `lacks the rule ${place}`
-        : `has an invalid rule at ${place}`;
+      const problem = isMissingRule(mistake) ? `lacks the rule ${place}` : `has an invalid rule at ${place}`;
       const message = `${space.name} is unavailable: config.yaml ${problem}`;
       throw new NotAvailableError({ message });
     }

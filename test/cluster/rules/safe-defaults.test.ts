@@ -1,13 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { withOpenSpaces } from '../../../tools/testkit/open-spaces.js';
 import { writeOperations } from '../../../tools/testkit/private-config.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { callerOf, startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
-import { useCluster, withSettings } from '../../support/cluster.js';
+import { useCluster, withExactSettings } from '../../support/cluster.js';
 
 /* What a caller is denied although no rule says so. */
 
-const spaces = parse(`
+const incompleteSpaces = parse(`
 articles:
   read: { or: [{ is_public: { eq: true } }, { author: { claim: sub } }] }
   fields:
@@ -20,6 +21,12 @@ comments:
     - { name: id, type: unsigned }
     - { name: article_id, type: unsigned, references: articles }
   rows: [[1, 2]]
+tags:
+  fields:
+    - { name: id, type: unsigned }
+`);
+
+const otherSpaces = parse(`
 forms:
   fields:
     - { name: id, type: unsigned }
@@ -87,7 +94,8 @@ const options = { args: { author: t.string }, returns: t.boolean, writes: ['post
 export const postAs = mutation(options, post);
 export const postAsAnyone = mutation({ ...options, rows: 'all' }, post);`;
 
-const cluster = useCluster({ names: ['a1'], adjust: withSettings({ spaces }) });
+const spaces = { ...incompleteSpaces, ...withOpenSpaces(otherSpaces) };
+const cluster = useCluster({ names: ['a1'], adjust: withExactSettings({ spaces }) });
 let gateway: GatewayWithTokens;
 let ann: Caller;
 let bob: Caller;
@@ -106,7 +114,8 @@ const mutate = (caller: Caller, name: string, input: string) =>
   caller.codesOf(`mutation { ${name}(input: { ${input} }) { bookmark } }`);
 const getVisitor = () => callerOf(new URL(bob.url).origin);
 
-test('a space with only a read rule is closed, and so are the children of its hidden rows', async () => {
+test('each space that lacks a rule is closed', async () => {
+  expect(await bob.codesOf('{ tags { totalCount } }')).toEqual(['NOT_AVAILABLE']);
   expect(await mutate(bob, 'updateArticle', 'id: 1, author: "bob"')).toEqual(['NOT_AVAILABLE']);
   expect(await mutate(bob, 'removeComment', 'id: 1')).toEqual(['NOT_AVAILABLE']);
   const { errors } = await bob.post('{ comment(id: 1) { id } }');

@@ -212,6 +212,8 @@ export const nameRole = (permission: string): string =>
 
 /** Tasks write here what they have seen: operations.ts. */
 const visits = {
+  read: true,
+  write: true,
   mutations: false,
   fields: [
     { name: 'id', type: 'unsigned' },

@@ -1,15 +1,16 @@
 import type { Dice } from '../dice.js';
 import { toPermission, type Declaration, type Space, type User } from './declaration.js';
-import { lacksReadRule, lacksWriteRule, spaceRuleKeys, writeKindKeys } from './missing-rules.js';
+import { lacksWriteRule, spaceRuleKeys, writeKindKeys } from './missing-rules.js';
 
 /* Draws what a declaration or a token can lack. Missing claims are in draw-declaration.ts. */
 
-/** Adds the fewest lines with which a declaration is valid. They open what they name, so that most spaces still omit some rules. */
+/** Adds the lines with which a declaration is valid. They open what they name. */
 export function completeRules(dice: Dice, declaration: Declaration): void {
   for (const space of declaration.spaces) {
-    if (lacksReadRule(declaration, space)) space.read = true;
+    const hasOwnRules = spaceRuleKeys.some((key) => space[key] !== undefined);
+    space.read ??= true;
     if (!lacksWriteRule(space)) continue;
-    if (dice.chance(0.5)) space.write = true;
+    if (!hasOwnRules || dice.chance(0.5)) space.write = true;
     else for (const key of writeKindKeys) space[key] ??= true;
   }
 }

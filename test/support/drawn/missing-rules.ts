@@ -1,25 +1,18 @@
 import { getSpace, isList, toMap, type Declaration, type Space, type Value } from './declaration.js';
 
-/* The model of "Which rules a space needs" in docs/row-rules.md. Imports nothing of the product. */
+/*
+ * The model of "Which rules a space needs" in docs/row-rules.md. Imports nothing of the product.
+ * Each drawn project has a preset, so each of its spaces needs rules.
+ */
 
 export const spaceRuleKeys = ['read', 'write', 'add', 'update', 'remove'] as const;
 export const writeKindKeys = ['add', 'update', 'remove'] as const;
 
 type Spaces = Pick<Declaration, 'spaces'>;
 
-/** True if a space has rules, but none for some kind of write. */
-export function lacksWriteRule(space: Space): boolean {
-  const hasRules = spaceRuleKeys.some((key) => space[key] !== undefined);
-  return hasRules && space.write === undefined && writeKindKeys.some((key) => space[key] === undefined);
-}
-
-const hidesRows = ({ read = true }: Space): boolean => read !== true;
-
-/** True if a space without `read` has a required reference to a space that hides rows. */
-export function lacksReadRule(declaration: Spaces, { read, fields }: Space): boolean {
-  const parentNames = fields.flatMap((field) => (field.is_nullable === true ? [] : (field.references ?? [])));
-  return read === undefined && parentNames.some((name) => hidesRows(getSpace(declaration, name)));
-}
+/** True if a space has no rule for some kind of write. */
+export const lacksWriteRule = (space: Space): boolean =>
+  space.write === undefined && writeKindKeys.some((key) => space[key] === undefined);
 
 /** True if a rule inherits a rule that is not declared, also through further rules. */
 function inheritsMissingRule(declaration: Spaces, space: Space, rule: Value | undefined): boolean {
@@ -67,7 +60,7 @@ export function listRefusals(declaration: Spaces): ReadonlyMap<string, readonly 
   const entries = declaration.spaces.map((space) => {
     const causes = {
       'no write rule': lacksWriteRule(space),
-      'no read rule': lacksReadRule(declaration, space),
+      'no read rule': space.read === undefined,
       'inherits a missing rule': listAllRules(space).some((rule) =>
         inheritsMissingRule(declaration, space, rule),
       ),

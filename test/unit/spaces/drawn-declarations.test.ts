@@ -5,7 +5,7 @@ import { derivedKeys } from '../../../src/records/declaration/derived-keys.js';
 import { fieldKeys } from '../../../src/records/declaration/field-key-definitions.js';
 import { isBuiltInName, type BuiltInName } from '../../../src/records/declaration/inherited-rules.js';
 import type { KeyDefinitions } from '../../../src/records/declaration/key-definition.js';
-import { addMissingRuleMistakes } from '../../../src/records/declaration/missing-rules.js';
+import { addMissingRules } from '../../../src/records/declaration/missing-rules.js';
 import { spaceKeys } from '../../../src/records/declaration/space-keys.js';
 import type { Rule, UpdateCase } from '../../../src/records/model/rule.js';
 import { filterOperators } from '../../../src/records/values/filter-operators.js';
@@ -189,8 +189,8 @@ function listDrawn(declaration: Declaration): readonly string[] {
 
 /** Returns the spaces of the product, with the mistakes of their rules. */
 function parseSpaces(declaration: Declaration) {
-  const spaces = declare(toMap(declareWithoutRows(declaration)['spaces']));
-  return addMissingRuleMistakes({ spaces, isSelectOnly: false });
+  const declared = toMap(declareWithoutRows(declaration)['spaces']);
+  return addMissingRules({ spaces: declare(declared), declaration: declared, isSelectOnly: false });
 }
 
 describe.each(Object.entries(suites))('the drawn declarations of %s', (name, suite) => {

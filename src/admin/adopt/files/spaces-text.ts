@@ -1,4 +1,4 @@
-import { toInlineYaml } from '../inline-yaml.js';
+import { toInlineYaml } from '../../../base/inline-yaml.js';
 import { buildFieldEntry, buildSpaceOptions, type SpaceDraft } from './draft.js';
 
 /** Matches whatever could end a YAML comment, or is not allowed in one. The names of files and the cells can contain anything. */

@@ -107,7 +107,8 @@ describe('the checks of the settings', () => {
 
   test('report rules that apply to no client, and fail for a mistake in one', async () => {
     const config = await readFile(own, 'utf8');
-    const declare = (rule: string) => writeFile(own, config.replace(/^( +)fields:/m, `$1write: ${rule}\n$&`));
+    const declare = (rule: string) =>
+      writeFile(own, config.replace(/^( +)fields:/m, `$1read: true\n$1write: ${rule}\n$&`));
     await declare('{ name: { claim: name } }');
     expect(await problemsOf(production())).toEqual({
       rules: expect.stringMatching(
@@ -123,19 +124,14 @@ describe('the checks of the settings', () => {
     });
   });
 
-  test('report a tree that a rule follows, unless a write rule limits its moves', async () => {
+  test('list all missing rules in one error, with the safe lines', async () => {
     const config = await readFile(own, 'utf8');
-    const boss = '{ name: boss_id, type: unsigned, is_nullable: true, references: units, tree: true }';
-    const budget = '{ name: budget, type: unsigned, read: { ancestors: { id: { claim: unit } } } }';
-    const units = `fields: [{ name: id, type: unsigned }, ${boss}, ${budget}]`;
-    const declare = (keys: string) =>
-      writeFile(own, config.replace(/^( +)employees:$/m, `$1units: { ${keys} }\n$&`));
-    await declare(units);
-    expect(await problemsOf(production())).toEqual({
-      rules: expect.stringContaining('sets units.boss_id changes who has access'),
-    });
-    await declare(`${units}, write: true`);
-    expect(await problemsOf(production())).toEqual({});
+    const fields = '[{ name: id, type: unsigned }, { name: owner, type: string, default: { claim: sub } }]';
+    await writeFile(own, config.replace(/^( +)employees:$/m, `$1notes: { fields: ${fields} }\n$&`));
+    const { rules, ...others } = await problemsOf(production());
+    expect(others).toEqual({});
+    expect(rules).toMatch(/^error: spaces\.employees\.read: is missing, like 3 other rules\n/);
+    expect(rules).toContain('\n  notes:\n    read: { owner: { claim: sub } } # or read: true\n');
   });
 
   test('name a role that has another role among its words', async () => {

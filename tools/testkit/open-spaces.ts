@@ -1,0 +1,24 @@
+import { asObject } from '../../src/base/json.js';
+import { parseDeclaration } from '../../src/records/declaration/declaration.js';
+import { addMissingRules } from '../../src/records/declaration/missing-rules.js';
+
+/**
+ * Returns a declaration with `true` for each rule that it needs but lacks, so that a test declares only the rules that it is about. An
+ * invalid declaration stays unchanged.
+ */
+export function withOpenSpaces<Declaration>(given: Declaration): Declaration {
+  const declaration = asObject(given);
+  const { spaces, problems } = parseDeclaration(declaration);
+  if (problems.length > 0) return given;
+
+  const incompleteSpaces = addMissingRules({ spaces, declaration, isSelectOnly: false }).filter(
+    ({ missingRules, renamedTo }) => missingRules.length > 0 && renamedTo === null,
+  );
+  if (incompleteSpaces.length === 0) return given;
+
+  const entries = incompleteSpaces.map(({ name, missingRules }) => {
+    const openRules = Object.fromEntries(missingRules.map(({ kind }) => [kind, true]));
+    return [name, { ...asObject(declaration[name]), ...openRules }];
+  });
+  return { ...given, ...Object.fromEntries(entries) };
+}
