@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type {
   ApolloServerOptionsWithGateway,
   ApolloServerPlugin,
@@ -5,43 +6,103 @@ import type {
   GraphQLRequestContext,
   GraphQLRequestListener,
 } from '@apollo/server';
-import type { DocumentNode, ExecutionResult, GraphQLError, GraphQLSchema } from 'graphql';
+import {
+  GraphQLError,
+  type DocumentNode,
+  type ExecutionResult,
+  type GraphQLFormattedError,
+  type GraphQLSchema,
+} from 'graphql';
+import { CancelledError } from '../replicaset/errors.js';
 import type { GatewayContext } from './context.js';
 import { decideRefusalHead } from './errors/http-error.js';
 import { executePrepared } from './execute-prepared.js';
 import { hasFreshRead } from './fresh-reads.js';
-import type { Pipeline } from './pipeline.js';
+import type { HttpResult, Pipeline } from './pipeline.js';
 import { buildCallerCacheKey } from './plugins.js';
 import { isPrepared, type OperationRequest, type PreparedOperation } from './prepare-operation.js';
+import type { Turn } from './start-order.js';
 
 /*
  * The gateway's pipeline parses, validates, limits and authorizes each request before Apollo Server gets it. This file
  * makes the request life cycle of Apollo Server follow the result of those checks, so that the project's plugins see
  * their usual hooks.
+ *
+ * Apollo Server has one response for each operation. A subscription, a live query, an import and an export therefore only ask
+ * for admission: they pass the life cycle with a response without data, and their transport runs them afterwards.
  */
 
 /** Apollo's response cache plugin begins its keys with this prefix ("full query cache"). */
 const responseCachePrefix = 'fqc:';
+const isResponseKey = (key: string): boolean => key.startsWith(responseCachePrefix);
 
 export interface ApolloContext {
   readonly checked: CheckedApolloRequest;
+}
+
+interface CheckedRequestOptions {
+  readonly hasPlugins: boolean;
+  /** The place of the operation among the others of its WebSocket. */
+  readonly turn?: Turn | undefined;
+  /** True if the operation only stands for an import or an export. */
+  readonly isStandIn?: boolean;
 }
 
 /** The state of one request on its way through Apollo Server. */
 export class CheckedApolloRequest {
   readonly context: GatewayContext;
   readonly hasPlugins: boolean;
+  readonly isStandIn: boolean;
   /** The operation if it passed the checks of the pipeline, or else the errors that refuse it. */
   result: PreparedOperation | readonly GraphQLError[];
   /** The error that a plugin has thrown. It is kept here, because Apollo Server rethrows a generic error without message or stack. */
   failure: Error | null = null;
+  /** The error that the client has got because the hooks took too long. The operation must then not start. */
+  deadlineError: GraphQLError | null = null;
+  /** True once Apollo Server has reported an error, even if a plugin removes that error from the response. */
+  hasErrors = false;
+  /** True once the life cycle has reached `executionDidStart`. */
+  hasReachedExecution = false;
+  readonly #turn: Turn | undefined;
+  #hasPassedPlugins = false;
   #executionStartedAt: number | null = null;
   #executionEndedAt: number | null = null;
 
-  constructor(result: CheckedApolloRequest['result'], context: GatewayContext, hasPlugins: boolean) {
+  constructor(
+    result: CheckedApolloRequest['result'],
+    context: GatewayContext,
+    options: CheckedRequestOptions,
+  ) {
     this.result = result;
     this.context = context;
-    this.hasPlugins = hasPlugins;
+    this.hasPlugins = options.hasPlugins;
+    this.isStandIn = options.isStandIn ?? false;
+    this.#turn = options.turn;
+  }
+
+  /** True if the transport runs the operation, after the life cycle. */
+  get asksForAdmission(): boolean {
+    return this.isStandIn || this.context.tracker.isSubscription;
+  }
+
+  /** Records that no plugin has answered a request for admission. Returns the result that plugins get in place of its data. */
+  passPlugins(): Record<string, never> {
+    this.#hasPassedPlugins = true;
+    return {};
+  }
+
+  /**
+   * True if the final response to a request for admission lets the transport run the operation.
+   * @throws Error if a plugin has answered with data. The client must get neither that data, which would never be updated, nor
+   * the rows that the plugin may have meant to hide.
+   */
+  isAdmittedBy({ status, result: { data, errors = [] } }: HttpResult): boolean {
+    const isRefused = this.hasErrors || errors.length > 0 || status >= 400;
+    if (isRefused) return false;
+    if (this.#hasPassedPlugins || data === undefined) return true;
+    throw new Error(
+      'A plugin has answered a subscription, a live query, an import or an export with data: its responseForOperation must return null or errors',
+    );
   }
 
   /** Builds the request for Apollo Server. The hash of a persisted query is replaced by its text. */
@@ -67,6 +128,11 @@ export class CheckedApolloRequest {
     const { result, context } = this;
     if (!isPrepared(result)) return { errors: result };
 
+    if (this.#turn !== undefined) await this.#turn.wait();
+    if (this.deadlineError !== null) return { errors: [this.deadlineError] };
+    if (context.signal.aborted) return { errors: [createCancelledError()] };
+    if (this.asksForAdmission) return this.passPlugins();
+
     // If a plugin has `willResolveField`, Apollo Server stores the hook in the context under a symbol, and wraps the
     // resolvers. An execution plan skips most resolvers, so graphql-js must execute the operation instead.
     const hasFieldHook = Object.getOwnPropertySymbols(pluginContext).length > 0;
@@ -74,7 +140,9 @@ export class CheckedApolloRequest {
 
     this.#executionStartedAt = context.clock.now();
     const contextValue = Object.assign(pluginContext, context);
-    const executed = await executePrepared({ ...result, plan, contextValue });
+    const execution = executePrepared({ ...result, plan, contextValue });
+    this.#turn?.leave();
+    const executed = await execution;
     this.#executionEndedAt = context.clock.now();
 
     // Apollo Server would take the HTTP status from `extensions.http` of a resolver's error. That does not happen in a
@@ -106,6 +174,9 @@ export class CheckedApolloRequest {
   }
 }
 
+export const createCancelledError = (): GraphQLError =>
+  new GraphQLError('Cancelled', { originalError: new CancelledError() });
+
 /** Creates the plugin that connects Apollo Server to the pipeline. It must come before all other plugins. */
 export function createPipelinePlugin(pipeline: Pipeline): ApolloServerPlugin<ApolloContext> {
   const lifeCycleListener = createLifeCycleListener(pipeline);
@@ -127,6 +198,33 @@ export function createPipelinePlugin(pipeline: Pipeline): ApolloServerPlugin<Apo
   };
 }
 
+const changedStandInError: GraphQLFormattedError = {
+  message:
+    'A plugin changes this operation, but an import or an export cannot follow that change: use GraphQL',
+  extensions: { code: 'FORBIDDEN' },
+};
+
+const standInListener: GraphQLRequestListener<ApolloContext> = {
+  async responseForOperation({ source, request, response: { http }, contextValue: { checked } }) {
+    const { result, context } = checked;
+    // A plugin may have narrowed a filter, for example. The job would ignore that, and read more rows.
+    const isUnchanged =
+      isPrepared(result) &&
+      source === context.tracker.text &&
+      isDeepStrictEqual(request.variables, result.variableValues);
+    const singleResult = isUnchanged ? checked.passPlugins() : { errors: [changedStandInError] };
+    return { http, body: { kind: 'single', singleResult } };
+  },
+};
+
+/**
+ * Answers the stand-in of an import or an export, and must come after all other plugins. A stand-in cannot enter the
+ * execution step: Apollo Server would miss the variable with the input of an import.
+ */
+export const standInPlugin: ApolloServerPlugin<ApolloContext> = {
+  requestDidStart: async ({ contextValue }) => (contextValue.checked.isStandIn ? standInListener : undefined),
+};
+
 /**
  * Creates the hooks for the full life cycle. A request that the pipeline has refused runs until Apollo Server finds a
  * mistake itself, or else until `didResolveOperation`. In both cases, the client gets the errors of the pipeline.
@@ -143,7 +241,7 @@ function createLifeCycleListener(pipeline: Pipeline): GraphQLRequestListener<Apo
       if (!isPrepared(checked.result)) return;
 
       // If a plugin has replaced a part of the request, the pipeline must check it again.
-      if (differsFromPrepared({ ...request, query: source }, checked.result)) {
+      if (!checked.isStandIn && differsFromPrepared({ ...request, query: source }, checked.result)) {
         checked.result = pipeline.prepare(request, checked.context);
       }
       if (isPrepared(checked.result) && validatedDocuments.has(checked.result.document)) {
@@ -158,8 +256,9 @@ function createLifeCycleListener(pipeline: Pipeline): GraphQLRequestListener<Apo
       if (!isPrepared(result)) throw result[0];
 
       // A client that asks for fresh data must not get a cached response. Response caches and proxies follow this
-      // policy, and the cache hint of a plugin cannot raise `maxAge` again.
-      if (hasFreshRead(result)) overallCachePolicy.restrict({ maxAge: 0 });
+      // policy, and the cache hint of a plugin cannot raise `maxAge` again. The response to a request for admission has no data to cache.
+      if (contextValue.checked.asksForAdmission || hasFreshRead(result))
+        overallCachePolicy.restrict({ maxAge: 0 });
       validatedDocuments.add(result.document);
 
       // Apollo Server checks the variables before it calls the executor. Its errors get their details only if they point into the
@@ -168,7 +267,12 @@ function createLifeCycleListener(pipeline: Pipeline): GraphQLRequestListener<Apo
       Object.assign(requestContext, { document: result.document, operation });
     },
 
+    async executionDidStart({ contextValue }) {
+      contextValue.checked.hasReachedExecution = true;
+    },
+
     async didEncounterErrors({ errors, request, contextValue }) {
+      contextValue.checked.hasErrors = true;
       const { result, context } = contextValue.checked;
       // Apollo Server sends the array that it hands to this hook, so the errors can only be replaced in place.
       if (!isPrepared(result)) overwriteArray(errors, result);
@@ -216,11 +320,14 @@ function skipValidation(requestContext: object, { document }: PreparedOperation)
 /** Adds the caller to the keys of Apollo's response cache. Entries that all callers share would defeat permissions. */
 function partitionResponseCacheByCaller(requestContext: GraphQLRequestContext<ApolloContext>): void {
   const { cache, contextValue } = requestContext;
+  const { checked } = contextValue;
   const toCallerKey = (key: string) =>
-    key.startsWith(responseCachePrefix) ? key + buildCallerCacheKey(contextValue.checked.context) : key;
+    isResponseKey(key) ? key + buildCallerCacheKey(checked.context) : key;
 
   const callerCache: typeof cache = {
-    get: (key) => cache.get(toCallerKey(key)),
+    // The response cache takes `query @live` for a query, and a project can give both the same key.
+    get: async (key) =>
+      isResponseKey(key) && checked.asksForAdmission ? undefined : cache.get(toCallerKey(key)),
     set: (key, value, options) => cache.set(toCallerKey(key), value, options),
     delete: (key) => cache.delete(toCallerKey(key)),
   };

@@ -1,5 +1,5 @@
 import { setImmediate as nextIteration } from 'node:timers/promises';
-import { ApolloServer, HeaderMap, type HTTPGraphQLRequest } from '@apollo/server';
+import { ApolloServer, HeaderMap } from '@apollo/server';
 import {
   ApolloServerPluginCacheControlDisabled,
   ApolloServerPluginInlineTraceDisabled,
@@ -7,24 +7,28 @@ import {
   ApolloServerPluginSchemaReportingDisabled,
   ApolloServerPluginUsageReportingDisabled,
 } from '@apollo/server/plugin/disabled';
-import { GraphQLError } from 'graphql';
+import { getOperationAST, GraphQLError, OperationTypeNode, parse } from 'graphql';
 import type { Logger } from 'pino';
 import { runWithTimeout } from '../base/clock.js';
 import { asError, getErrorMessage, OperatorError } from '../base/errors.js';
 import { assertOwnApolloVersion } from '../extensions/apollo-version.js';
+import type { HttpRequest, OperationOrigin, PluginResponse } from './admission.js';
 import {
+  createCancelledError,
   createPipelinePlugin,
   CheckedApolloRequest,
   createApolloExecutor,
+  standInPlugin,
   type ApolloContext,
 } from './apollo-checks.js';
 import type { GatewayContext } from './context.js';
 import { buildValidationOptions } from './documents.js';
 import { describeDeadline } from './errors/deadline.js';
 import { appliedKey, formatError } from './errors/format-error.js';
+import { findHttpError } from './errors/http-error.js';
 import type { HttpResult, Pipeline } from './pipeline.js';
 import { createPluginContext, readPluginId, type Plugin } from './plugins.js';
-import type { OperationRequest } from './prepare-operation.js';
+import { isPrepared, type OperationRequest, type PreparedOperation } from './prepare-operation.js';
 
 export interface ApolloOptions {
   readonly logger: Logger;
@@ -32,7 +36,11 @@ export interface ApolloOptions {
   readonly plugins: readonly Plugin[];
 }
 
-type HttpRequest = Omit<HTTPGraphQLRequest, 'headers'> & { readonly headers: Iterable<[string, string]> };
+/** The GraphQL operation to which an import or an export amounts. */
+export interface StandIn extends OperationRequest {
+  readonly query: string;
+  readonly variables: Readonly<Record<string, unknown>>;
+}
 
 /** How long the start or stop hooks of plugins may take: enough to call another service. */
 const hookTimeoutMs = 30_000;
@@ -51,8 +59,8 @@ function createDeadlineError(checked: CheckedApolloRequest): GraphQLError {
 }
 
 /**
- * Takes HTTP operations through the request life cycle of Apollo Server, so that its plugins work. Limits, permissions,
- * persisted queries and the executor come from the pipeline: the steps that all transports share.
+ * Takes operations through the request life cycle of Apollo Server, so that its plugins work: `#respond` does that for
+ * all transports. Limits, permissions, persisted queries and the executor come from the pipeline.
  */
 export class Apollo {
   readonly #pipeline: Pipeline;
@@ -78,6 +86,7 @@ export class Apollo {
     // Plugins have a wider context type than the server declares; `#executeWithPlugins` supplies that context.
     const server: Pick<ApolloServer<never>, 'addPlugin'> = this.#server;
     for (const plugin of [...plugins, ...createDisablingPlugins(plugins)]) server.addPlugin(plugin);
+    if (this.#hasPlugins) this.#server.addPlugin(standInPlugin);
   }
 
   /** Starts the server and its plugins. Rejects with OperatorError. */
@@ -102,17 +111,88 @@ export class Apollo {
   }
 
   /**
-   * Checks and executes an operation. `getHttpRequest` is called only if there are plugins. Never rejects, unless the
-   * checks have a defect.
+   * Checks and executes an operation of plain HTTP. `getHttpRequest` is called only if there are plugins. Never fails, unless
+   * the checks have a defect.
    */
-  async execute(
+  execute(
     request: OperationRequest,
     context: GatewayContext,
     getHttpRequest: () => HttpRequest,
   ): Promise<HttpResult> {
     const prepared = this.#pipeline.prepare(request, context);
-    const checked = new CheckedApolloRequest(prepared, context, this.#hasPlugins);
+    const checked = new CheckedApolloRequest(prepared, context, { hasPlugins: this.#hasPlugins });
+    return this.#respond(request, checked, getHttpRequest);
+  }
 
+  /**
+   * Like `execute`, for a WebSocket or an event stream in a project with plugins. Resolves to a subscription or live query
+   * that the plugins have admitted, or else to the only response.
+   */
+  async admit(
+    request: OperationRequest,
+    context: GatewayContext,
+    { getHttpRequest, order }: OperationOrigin,
+  ): Promise<PreparedOperation | PluginResponse> {
+    const prepared = this.#pipeline.prepare(request, context);
+    const turn = order?.enter(context.tracker);
+    const leaveTurn = () => turn?.leave();
+    context.signal.addEventListener('abort', leaveTurn);
+
+    const checked = new CheckedApolloRequest(prepared, context, { hasPlugins: true, turn });
+    const { isAdmitted, ...response } = await this.#respond(request, checked, getHttpRequest);
+    context.signal.removeEventListener('abort', leaveTurn);
+    // The transport opens an admitted subscription in this iteration of the event loop. A later mutation must follow that.
+    if (turn !== undefined) setImmediate(leaveTurn);
+
+    const { result: operation, hasReachedExecution } = checked;
+    if (isAdmitted && isPrepared(operation)) return operation;
+
+    const { data, errors = [] } = response.result;
+    return {
+      ...response,
+      isRefusal: !hasReachedExecution && data === undefined && errors.length > 0,
+      isHttpError: !isPrepared(operation) && findHttpError(operation) !== null,
+    };
+  }
+
+  /**
+   * Shows the plugins the stand-in of an import or an export, whose job has checks of its own. Resolves to the response
+   * that refuses the job, or to null if the job may run.
+   */
+  async findRefusal(
+    standIn: StandIn,
+    context: GatewayContext,
+    getHttpRequest: () => HttpRequest,
+  ): Promise<HttpResult | null> {
+    if (!this.#hasPlugins) return null;
+
+    const document = parse(standIn.query);
+    context.tracker.text = standIn.query;
+    context.tracker.definition = getOperationAST(document) ?? null;
+    const prepared: PreparedOperation = {
+      schema: this.#pipeline.schema,
+      document,
+      // A copy, by which `standInPlugin` notices that a plugin has changed a variable in place.
+      variableValues: structuredClone(standIn.variables),
+      contextValue: context,
+      plan: null,
+      budget: null,
+      introspect: null,
+      live: null,
+    };
+
+    const checked = new CheckedApolloRequest(prepared, context, { hasPlugins: true, isStandIn: true });
+    const { isAdmitted, ...response } = await this.#respond(standIn, checked, getHttpRequest);
+    return isAdmitted ? null : response;
+  }
+
+  /** Runs the life cycle. Ends the tracker, unless the operation has asked for admission, and got it. Never rejects. */
+  async #respond(
+    request: OperationRequest,
+    checked: CheckedApolloRequest,
+    getHttpRequest: () => HttpRequest,
+  ): Promise<HttpResult & { readonly isAdmitted: boolean }> {
+    const { tracker, signal } = checked.context;
     try {
       const { http, body } = this.#hasPlugins
         ? await this.#executeWithPlugins(request, checked, getHttpRequest())
@@ -120,10 +200,17 @@ export class Apollo {
       if (body.kind !== 'single') throw new TypeError('A plugin has made a response of several parts');
 
       const result = body.singleResult;
-      context.tracker.end(result.errors);
-      return { status: decideStatus(http.status, result), headers: http.headers, result };
+      const status = decideStatus(http.status, result);
+      const response = { status, headers: http.headers, result, isAdmitted: false };
+      if (checked.asksForAdmission && checked.isAdmittedBy(response)) {
+        if (signal.aborted) throw createCancelledError();
+        return { ...response, isAdmitted: true };
+      }
+
+      tracker.end(result.errors);
+      return response;
     } catch (thrown) {
-      return this.#reportFailure(thrown, checked);
+      return { ...this.#reportFailure(thrown, checked), isAdmitted: false };
     }
   }
 
@@ -134,15 +221,22 @@ export class Apollo {
   /** Adds the HTTP request and the context that plugins expect, and rejects if a plugin outlasts the deadline. */
   #executeWithPlugins(request: OperationRequest, checked: CheckedApolloRequest, httpRequest: HttpRequest) {
     const { context } = checked;
+    // Apollo Server refuses a subscription by GET, but the EventSource of a browser has no other method.
+    const isSubscription = context.tracker.definition?.operation === OperationTypeNode.SUBSCRIPTION;
+    const method = isSubscription && context.transport === 'sse' ? 'POST' : httpRequest.method;
+
     const execute = () => {
       const apolloRequest = checked.buildApolloRequest(request);
-      const http = { ...httpRequest, headers: new HeaderMap(httpRequest.headers) };
+      const http = { ...httpRequest, method, headers: new HeaderMap(httpRequest.headers) };
       const contextValue = { ...createPluginContext(context), checked };
       return this.#server.executeOperation({ ...apolloRequest, http }, { contextValue });
     };
 
     const timeoutMs = context.deadlineAt + deadlineGraceMs - context.clock.now();
-    return runWithTimeout(execute, timeoutMs, () => createDeadlineError(checked));
+    return runWithTimeout(execute, timeoutMs, () => {
+      checked.deadlineError = createDeadlineError(checked);
+      return checked.deadlineError;
+    });
   }
 
   /** Ends an operation for which Apollo Server has produced no usable response, and returns status 500. */

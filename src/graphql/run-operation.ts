@@ -1,6 +1,7 @@
 import { getOperationAST, GraphQLError, OperationTypeNode } from 'graphql';
 import { getOperationKind } from '../base/operation-kind.js';
 import { asError } from '../base/errors.js';
+import { isPluginResponse, type Admission, type PluginResponse } from './admission.js';
 import { executePrepared } from './execute-prepared.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import { stringifyIntrospection } from './introspection/introspector.js';
@@ -19,37 +20,46 @@ interface RunOptions {
  * Executes an operation on a WebSocket or event stream, and sends its results, or its errors. Resolves when the operation is
  * complete or its client has cancelled it. Never rejects.
  */
-export async function runOperation(
-  prepared: PreparedOperation | readonly GraphQLError[],
-  { pipeline, tracker, next }: RunOptions,
-): Promise<void> {
-  if (!isPrepared(prepared)) {
-    const errors = pipeline.formatErrors(prepared, tracker);
-    return next(JSON.stringify({ errors }));
-  }
-
-  const { document, variableValues: variables, contextValue } = prepared;
-  const operation = { tracker, identity: contextValue.identity, document, variables };
+export async function runOperation(admission: Admission, options: RunOptions): Promise<void> {
+  const { pipeline, tracker, next } = options;
   try {
-    const result = isSubscription(prepared)
-      ? await pipeline.subscribe(prepared)
-      : await executePrepared(prepared);
-
-    if (Symbol.asyncIterator in result) {
-      closeOnAbort(result, contextValue.signal);
-      for await (const json of result) await next(json);
-    } else {
-      const formatted = pipeline.formatResult(result, operation);
-      const isIntrospection = prepared.introspect !== null;
-      await next(isIntrospection ? await stringifyIntrospection(formatted) : JSON.stringify(formatted));
-    }
+    if (isPluginResponse(admission)) await next(await stringifyPluginResponse(admission));
+    else if (isPrepared(admission)) await sendResults(admission, options);
+    else await next(JSON.stringify({ errors: pipeline.formatErrors(admission, tracker) }));
   } catch (error) {
-    // Thrown by the event source of a subscription, not by graphql-js.
+    // Thrown by the event source of a subscription, or for a value of a plugin that JSON lacks.
     const errors = [new GraphQLError(String(error), { originalError: asError(error) })];
     await next(JSON.stringify({ errors: pipeline.formatErrors(errors, tracker) }));
   } finally {
     tracker.end();
   }
+}
+
+async function sendResults(
+  prepared: PreparedOperation,
+  { pipeline, tracker, next }: RunOptions,
+): Promise<void> {
+  const { document, variableValues: variables, contextValue } = prepared;
+  const operation = { tracker, identity: contextValue.identity, document, variables };
+  const result = isSubscription(prepared)
+    ? await pipeline.subscribe(prepared)
+    : await executePrepared(prepared);
+
+  if (Symbol.asyncIterator in result) {
+    closeOnAbort(result, contextValue.signal);
+    for await (const json of result) await next(json);
+  } else {
+    const formatted = pipeline.formatResult(result, operation);
+    const isIntrospection = prepared.introspect !== null;
+    await next(isIntrospection ? await stringifyIntrospection(formatted) : JSON.stringify(formatted));
+  }
+}
+
+/** Resolves to the JSON of a response. An introspection is serialized in slices, because it can be large. */
+export async function stringifyPluginResponse({ result }: PluginResponse): Promise<string> {
+  const { errors, data, extensions } = result;
+  const hasSchema = data?.['__schema'] !== undefined;
+  return hasSchema ? stringifyIntrospection(result) : JSON.stringify({ errors, data, extensions });
 }
 
 /** True for a subscription, and for a live query (`query @live`). */

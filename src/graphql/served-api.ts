@@ -3,6 +3,7 @@ import { encodeInSlices } from '../base/sliced-json.js';
 import { runAtOnce, runInSlices, type SlicedWork } from '../base/slices.js';
 import { RouteTable } from '../extensions/routes/route-table.js';
 import type { Route } from '../extensions/routes/route.js';
+import type { AdmitOperation } from './admission.js';
 import { Apollo, type ApolloOptions } from './apollo.js';
 import { Pipeline, type PipelineOptions } from './pipeline.js';
 import { checkPlugins, type Plugin } from './plugins.js';
@@ -31,6 +32,7 @@ interface Api {
   readonly routes: RouteTable;
   /** Null if operations are executed without Apollo Server. */
   readonly apollo: Apollo | null;
+  readonly admit: AdmitOperation;
   /** Resolves to the text of schema.graphql, which is printed once. */
   readonly printSchema: () => Promise<Buffer>;
 }
@@ -97,6 +99,8 @@ function* createApi(options: ApiOptions): SlicedWork<Api> {
   const servedSchema = yield* buildServedSchema(options);
   yield;
   const pipeline = new Pipeline({ ...options, hasPlugins: plugins.length > 0 }, servedSchema);
+  const apollo = options.directExecution ? null : new Apollo(pipeline, { ...options, plugins });
+  const admit = apollo !== null && plugins.length > 0 ? apollo.admit.bind(apollo) : pipeline.prepare;
 
   let schemaText: Promise<Buffer> | undefined;
   const printSchema = (): Promise<Buffer> => {
@@ -112,7 +116,8 @@ function* createApi(options: ApiOptions): SlicedWork<Api> {
     access: options.access,
     pipeline,
     routes: new RouteTable(options.routes ?? []),
-    apollo: options.directExecution ? null : new Apollo(pipeline, { ...options, plugins }),
+    apollo,
+    admit,
     printSchema,
   };
 }

@@ -9,11 +9,10 @@ import { ClientAbortSignal } from './client-abort-signal.js';
 import { addVary, allowCompression } from './compression.js';
 import type { PageOrigins } from './cross-origin.js';
 import {
-  getQueryString,
-  joinHeaderValues,
   buildOperationSource,
   HttpRequestError,
   parseOperationRequest,
+  toApolloHttpRequest,
 } from './operation-request.js';
 import { isBrowserVisit, sendApiNotice } from './pages/api-notice.js';
 import type { PageName } from './pages/page-names.js';
@@ -97,14 +96,6 @@ function setStatusAndHeaders(
 
 function serializeResult({ errors, data, extensions }: HttpResult['result']): string {
   return `${JSON.stringify({ errors, data, extensions })}\n`;
-}
-
-function toApolloHttpRequest({ method, url, headers, body }: FastifyRequest) {
-  const headerEntries = Object.entries(headers).map(([name, value]): [string, string] => [
-    name,
-    joinHeaderValues(value) ?? '',
-  ]);
-  return { method, search: getQueryString(url), headers: headerEntries, body };
 }
 
 /**

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { FastifyRequest } from 'fastify';
+import type { HttpRequest } from '../graphql/admission.js';
 import type { OperationSource } from '../graphql/context.js';
 import { errorCodes, type ErrorCode } from '../graphql/errors/error-codes.js';
 import type { OperationRequest } from '../graphql/prepare-operation.js';
@@ -82,6 +83,18 @@ export function buildOperationSource(
   const idempotencyKey = joinHeaderValues(headers['idempotency-key']);
   const byGet = method === 'GET';
   return { transport, byGet, requestId, traceContext: headers, idempotencyKey, identity, signal, receivedAt };
+}
+
+/** Returns what plugins get as `request.http`. */
+export function toApolloHttpRequest(
+  request: Pick<FastifyRequest, 'method' | 'url' | 'headers' | 'body'>,
+): HttpRequest {
+  const { method, url, headers, body } = request;
+  const headerEntries = Object.entries(headers).map(([name, value]): [string, string] => [
+    name,
+    joinHeaderValues(value) ?? '',
+  ]);
+  return { method, search: getQueryString(url), headers: headerEntries, body };
 }
 
 /** Returns the path of a URL as the router reads it: without repeated slashes, and without a trailing slash. */

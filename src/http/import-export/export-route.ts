@@ -15,6 +15,7 @@ import {
   workbookMediaType,
 } from './file-requests.js';
 import type { FileRouteRequest, FileRouteOptions } from './file-requests.js';
+import { askPlugins, buildExportStandIn, sendRefusal } from './stand-ins.js';
 
 export interface ExportRouteOptions extends FileRouteOptions {
   /** The limiter of long-lived connections. An export counts, because it holds memory while its client reads. */
@@ -60,6 +61,13 @@ async function serveExport(request: FileRouteRequest, reply: FastifyReply, optio
 
   try {
     const file = new Exporter(job, format);
+    const refusal = await askPlugins(
+      request,
+      { standIn: buildExportStandIn(job), signal: disconnected },
+      options,
+    );
+    if (refusal !== null) return await sendRefusal(reply, refusal);
+
     for await (const part of file.stream()) {
       // The response begins only with the first chunk, so that an earlier failure can still get an error status.
       if (!reply.sent) beginStream(reply, headers);

@@ -9,6 +9,7 @@ import { formatFailure } from '../../import-export/failure.js';
 import { fileFormats, FileJob, type FileFormat } from '../../import-export/file-job.js';
 import { repeatableOptions } from '../../import-export/read/options.js';
 import { describeSqlDump, sqlScript } from '../../import-export/read/sql-dumps.js';
+import type { GatewayContext } from '../../graphql/context.js';
 import { errorCodes, isErrorCode } from '../../graphql/errors/error-codes.js';
 import { findInternalCause, requestIdKey } from '../../graphql/errors/format-error.js';
 import { GraphQLHttpError } from '../../graphql/errors/http-error.js';
@@ -93,14 +94,12 @@ interface AdmittedRequest {
 /** Creates the job with the API that is served now. Throws if that API lacks the space. */
 function createJob(admitted: AdmittedRequest, options: FileRouteOptions): FileJob {
   const { request, fileName, parameters, signal } = admitted;
-  const { api, clock, requestTimeoutMs } = options;
-  const { identity, id: requestId } = request;
+  const { api, requestTimeoutMs } = options;
+  const { identity } = request;
   const { pipeline, spaces } = api.current;
   const space = findSpace(fileName, spaces);
 
-  // The tracker has no observers, because long transfers would distort the latency metrics of GraphQL operations.
-  const tracker = new OperationTracker({ ...identity, requestId, transport: 'http', clock, observers: [] });
-  const context = pipeline.createContext({ ...buildOperationSource(request, 'http', signal), tracker });
+  const context = createJobContext(request, signal, options);
   const running = { identity, signal, spacesAtStart: spaces };
   return new FileJob({
     space,
@@ -112,6 +111,18 @@ function createJob(admitted: AdmittedRequest, options: FileRouteOptions): FileJo
     admitBatch: () => admitNextBatch(running, options),
     createSuccessor: () => (hasDeclarationChanged(spaces, api) ? createJob(admitted, options) : null),
   });
+}
+
+/** Creates a context with the API that is served now. */
+export function createJobContext(
+  request: FileRouteRequest,
+  signal: AbortSignal,
+  { api, clock }: FileRouteOptions,
+): GatewayContext {
+  const { identity, id: requestId } = request;
+  // The tracker has no observers, because long transfers would distort the latency metrics of GraphQL operations.
+  const tracker = new OperationTracker({ ...identity, requestId, transport: 'http', clock, observers: [] });
+  return api.current.pipeline.createContext({ ...buildOperationSource(request, 'http', signal), tracker });
 }
 
 /** Every space carries the hash of the whole declaration, so it is enough to compare the first space. */

@@ -32,6 +32,7 @@ import {
 } from './file-requests.js';
 import type { FileRouteRequest, FileRouteOptions } from './file-requests.js';
 import { ProblemList } from './problem-list.js';
+import { askPlugins, buildImportStandIn, sendRefusal } from './stand-ins.js';
 
 const jsonLines = 'application/x-ndjson';
 /** The accepted content types. An HTML form can send none of them, so a page of another origin needs a preflight. */
@@ -99,6 +100,13 @@ async function serveImport(request: FileRouteRequest, reply: FastifyReply, optio
       throw createBadRequestError(
         'repeated must be add: only the command records which lines it has imported',
       );
+    }
+
+    const standIn = buildImportStandIn(job, importer.options);
+    const refusal = await askPlugins(request, { standIn, signal: job.signal }, options);
+    if (refusal !== null) {
+      if (!request.raw.complete) enableLingeringClose(request.socket);
+      return await sendRefusal(reply, refusal);
     }
     occupySlot(options.running, request);
 

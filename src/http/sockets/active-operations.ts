@@ -39,6 +39,7 @@ export class ActiveOperations {
   /** Marks an operation as a subscription, for which `drain` does not wait. */
   markSubscription(id: string): void {
     this.#subscriptions.add(id);
+    if (this.#hasOnlySubscriptions) this.#onDrained?.();
   }
 
   /** Removes an operation and ends its tracker, without aborting its signal. */

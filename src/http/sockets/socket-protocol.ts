@@ -1,4 +1,13 @@
-import { execute, GraphQLError, subscribe, type ExecutionArgs, type ExecutionResult } from 'graphql';
+import type { IncomingHttpHeaders } from 'node:http';
+import {
+  execute,
+  GraphQLError,
+  parse,
+  subscribe,
+  type ExecutionArgs,
+  type ExecutionResult,
+  type GraphQLFormattedError,
+} from 'graphql';
 import {
   CloseCode,
   GRAPHQL_TRANSPORT_WS_PROTOCOL,
@@ -11,21 +20,28 @@ import { AuthenticationUnavailableError, UnauthenticatedError } from '../../auth
 import { getLimitKey, type Credentials, type Identity } from '../../auth/identity.js';
 import { createGenerator, iteratorDone, type ClosableGenerator } from '../../base/closable-generator.js';
 import { isObject } from '../../base/json.js';
+import {
+  isPluginResponse,
+  type Admission,
+  type HttpRequest,
+  type PluginResponse,
+} from '../../graphql/admission.js';
 import type { ErrorCode } from '../../graphql/errors/error-codes.js';
 import { executePrepared } from '../../graphql/execute-prepared.js';
 import { PatchEncoder } from '../../graphql/live/patch-encoder.js';
 import type { OperationTracker } from '../../graphql/operation-tracker.js';
 import type { Pipeline } from '../../graphql/pipeline.js';
 import type { PreparedOperation } from '../../graphql/prepare-operation.js';
-import { isSubscription } from '../../graphql/run-operation.js';
+import { isSubscription, stringifyPluginResponse } from '../../graphql/run-operation.js';
 import type { ServedApi } from '../../graphql/served-api.js';
+import type { StartOrder } from '../../graphql/start-order.js';
 import type { OperationTransport } from '../../graphql/transport.js';
-import type { TraceContext } from '../../observability/operation-observer.js';
 import { StoppingError } from '../../replicaset/errors.js';
 import { stringifyIntrospection } from '../../graphql/introspection/introspector.js';
 import { addWarning, addWarningToJson } from '../../graphql/warnings.js';
 import type { ActiveOperations } from './active-operations.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
+import { toApolloHttpRequest } from '../operation-request.js';
 import { CursorReporter } from './cursor-reporter.js';
 
 /** The state of one socket, which graphql-ws passes to its hooks as `extra`. */
@@ -33,10 +49,13 @@ export interface SocketContext {
   readonly socketId: string;
   readonly transport: OperationTransport;
   readonly operations: ActiveOperations;
+  readonly order: StartOrder;
   /** The credentials of the upgrade request. */
   readonly credentials: Credentials;
-  /** The headers of the upgrade request. */
-  readonly traceContext: TraceContext;
+  /** The URL of the upgrade request. */
+  readonly url: string;
+  /** The headers of the upgrade request. The `authorization` of `connection_init` replaces that header. */
+  headers: IncomingHttpHeaders;
   /** Aborted when either side closes the socket. */
   readonly closed: AbortSignal;
   readonly close: (code: number, reason: string) => void;
@@ -82,6 +101,10 @@ interface StartedOperation {
   readonly pipeline: Pipeline;
   /** Reports the operation to logs and metrics. */
   readonly tracker: OperationTracker;
+  /** Aborted when the client has cancelled the operation, or has closed the socket. */
+  readonly signal: AbortSignal;
+  /** The formatted errors of a refusal that has passed through the plugins. */
+  refusal?: readonly GraphQLFormattedError[] | undefined;
 }
 
 /** A validated operation, as `onSubscribe` passes it to `execute` or `subscribe`. */
@@ -90,6 +113,16 @@ type SocketOperation = PreparedOperation & {
   readonly send: (result: string) => Promise<void>;
   readonly reporter?: CursorReporter;
 };
+
+/** An operation that has ended in the plugins, so that only its response is left to send. */
+interface AnsweredOperation extends ExecutionArgs {
+  readonly sendResponse: () => Promise<void>;
+}
+
+type SubscribeResult = SocketOperation | AnsweredOperation | readonly GraphQLError[];
+
+/** graphql-ws calls `execute` only for a document with a query or a mutation, but a plugin can answer any request. */
+const placeholderDocument = parse('{ __typename }');
 
 /**
  * Creates the server for the WebSocket protocol `graphql-transport-ws`. It connects the hooks of the library graphql-ws
@@ -119,12 +152,13 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
     return (result) => encode(withWarning(result));
   }
 
-  /** Registers and validates an operation. Returns the operation, or the errors for which it is refused. */
+  /** Registers an operation, and takes it through the checks and the plugins. */
   function startOperation(
     socket: SocketContext,
-    { id, request, runningCount }: IncomingOperation,
-  ): SocketOperation | readonly GraphQLError[] {
-    const { pipeline } = api.current;
+    incoming: IncomingOperation,
+  ): SubscribeResult | Promise<SubscribeResult> {
+    const { id, request, runningCount } = incoming;
+    const { pipeline, admit } = api.current;
     const { operations } = socket;
     // A socket is draining while the gateway stops: its running operations may finish, but no new operation may start.
     const { isDraining } = operations;
@@ -133,22 +167,41 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
       transport: socket.transport,
       byGet: false,
       requestId: `${socket.socketId}:${id}`,
-      traceContext: socket.traceContext,
+      traceContext: socket.headers,
       idempotencyKey: null,
       signal,
       identity: socket.identity,
     });
-    startedOperations.set(request, { pipeline, tracker: context.tracker });
+    startedOperations.set(request, { pipeline, tracker: context.tracker, signal });
     operations.attachTracker(id, context.tracker);
 
     if (runningCount > maxOperations) return [createTooManyOperationsError()];
     if (isDraining) return [createStoppingError()];
 
-    const prepared = pipeline.prepare(request, context);
-    const isErrorList = !('document' in prepared);
-    if (isErrorList) return prepared;
+    const getHttpRequest = () => buildHttpRequest(socket, request);
+    const admission = admit(request, context, { getHttpRequest, order: socket.order });
+    return admission instanceof Promise
+      ? admission.then((settled) => continueOperation(socket, incoming, settled))
+      : continueOperation(socket, incoming, admission);
+  }
 
-    if (isSubscription(prepared)) operations.markSubscription(id);
+  /** Converts an admission to the result of `onSubscribe`. */
+  function continueOperation(
+    socket: SocketContext,
+    incoming: IncomingOperation,
+    admission: Admission,
+  ): SubscribeResult {
+    const { id, request } = incoming;
+    const { pipeline, signal } = getStartedOperation(request);
+    // The client has left during the hooks of plugins. graphql-ws drops this error.
+    if (signal.aborted) return [new GraphQLError('Cancelled')];
+    if (isPluginResponse(admission)) return answerOperation(socket, incoming, admission);
+
+    const isErrorList = !('document' in admission);
+    if (isErrorList) return admission;
+
+    const prepared = admission;
+    if (isSubscription(prepared)) socket.operations.markSubscription(id);
     const toPayload = createPayloadEncoder(socket, { prepared, request });
     const reportsCursor = isSubscription(prepared) && getExtensions(request, socket)['reportCursor'] === true;
     if (!reportsCursor)
@@ -165,9 +218,30 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
     };
   }
 
+  /** Makes graphql-ws send a response of the plugins: a refusal as `error`, and any other response as `next`. */
+  function answerOperation(
+    socket: SocketContext,
+    { id, request }: IncomingOperation,
+    response: PluginResponse,
+  ): SubscribeResult {
+    const started = getStartedOperation(request);
+    if (response.isRefusal) {
+      // `onError` replaces the returned error with these errors.
+      started.refusal = response.result.errors;
+      return [new GraphQLError('Refused')];
+    }
+
+    const sendResponse = async (): Promise<void> => {
+      const json = await stringifyPluginResponse(response);
+      if (!started.signal.aborted) await socket.sendResult(id, addWarningToJson(json, socket.identity));
+    };
+    return { schema: started.pipeline.schema, document: placeholderDocument, sendResponse };
+  }
+
   return makeServer<ConnectionInitMessage['payload'], SocketContext>({
     connectionInitWaitTimeout: initTimeoutMs,
     execute(args) {
+      if (isAnsweredOperation(args)) return sendDirectly(args.sendResponse);
       if (!isSocketOperation(args)) return execute(args);
       if (args.introspect !== null && args.live === null) return sendIntrospection(args);
       // A live query sends a new result whenever its data changes.
@@ -178,6 +252,7 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
     async onConnect({ connectionParams, extra: socket }) {
       const { pipeline } = api.current;
       const authorization = findAuthorization(connectionParams) ?? socket.credentials.authorization;
+      if (authorization != null) socket.headers = { ...socket.headers, authorization };
       try {
         socket.identity = await pipeline.authenticator.identify({ ...socket.credentials, authorization });
       } catch (error) {
@@ -200,14 +275,15 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
       const formatted = pipeline.formatResult(result, { tracker, identity, document, variables });
       return addWarning(formatted, identity);
     },
-    onComplete({ extra }, id) {
-      extra.operations.end(id);
+    onComplete({ extra }, id, request) {
+      // A cancelled operation has ended already, and a new operation can have its id.
+      if (!getStartedOperation(request).signal.aborted) extra.operations.end(id);
     },
     // This hook also gets the errors that the source of a subscription throws.
     onError({ extra }, id, request, errors) {
-      const { pipeline, tracker } = getStartedOperation(request);
-      const formatted = pipeline.formatErrors(errors, tracker);
-      extra.operations.end(id);
+      const { pipeline, tracker, signal, refusal } = getStartedOperation(request);
+      const formatted = refusal ?? pipeline.formatErrors(errors, tracker);
+      if (!signal.aborted) extra.operations.end(id);
       return formatted;
     },
   });
@@ -223,6 +299,13 @@ function getExtensions(
 
 /** Narrows the type of a hook's argument. The library passes on the result of `onSubscribe`, but types it as `ExecutionArgs`. */
 const isSocketOperation = (args: ExecutionArgs | SocketOperation): args is SocketOperation => 'plan' in args;
+
+const isAnsweredOperation = (args: ExecutionArgs | AnsweredOperation): args is AnsweredOperation =>
+  'sendResponse' in args;
+
+/** Returns what plugins get as `request.http`. The method is POST, because a socket carries mutations, unlike a GET. */
+const buildHttpRequest = ({ url, headers }: SocketContext, body: SubscribePayload): HttpRequest =>
+  toApolloHttpRequest({ method: 'POST', url, headers, body });
 
 /** Counts a socket toward the connection limit of its user until it closes. Throws if the limit is reached. */
 function countUntilClosed({ identity, closed }: SocketContext, connections: ConnectionLimiter): void {
@@ -266,12 +349,19 @@ async function sendIntrospection(
   if (result.errors !== undefined) return result;
 
   const { tracker, identity } = operation.contextValue;
-  const sendResult = async () => {
+  return sendDirectly(async () => {
     const formatted = operation.pipeline.formatResult(result, { tracker, identity });
     await operation.send(await stringifyIntrospection(formatted));
+  });
+}
+
+/** Returns a generator that yields nothing, and calls `send` when graphql-ws reads it. */
+function sendDirectly(send: () => Promise<void>): ClosableGenerator<never> {
+  const sendAndEnd = async () => {
+    await send();
     return iteratorDone;
   };
-  return createGenerator<never>(sendResult, async () => iteratorDone);
+  return createGenerator<never>(sendAndEnd, async () => iteratorDone);
 }
 
 /** Converts an authentication error to a ConnectionRejectedError. Returns any other error unchanged. */

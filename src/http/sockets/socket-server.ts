@@ -11,6 +11,7 @@ import type { Logger } from 'pino';
 import { WebSocket, WebSocketServer } from 'ws';
 import { unauthenticatedIdentity } from '../../auth/identity.js';
 import type { ServedApi } from '../../graphql/served-api.js';
+import { StartOrder } from '../../graphql/start-order.js';
 import { isObject, parseJson } from '../../base/json.js';
 import { ActiveOperations } from './active-operations.js';
 import { readCredentials } from '../authentication.js';
@@ -145,7 +146,9 @@ export class SocketServer {
       transport: isLegacy ? legacyProtocol : GRAPHQL_TRANSPORT_WS_PROTOCOL,
       operations,
       credentials: readCredentials(request),
-      traceContext: request.headers,
+      order: new StartOrder(),
+      url: request.url ?? '',
+      headers: request.headers,
       identity: unauthenticatedIdentity,
       closed: closed.signal,
       send: (text) => messages.send(text),

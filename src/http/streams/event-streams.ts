@@ -1,14 +1,22 @@
+import { finished } from 'node:stream';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { getLimitKey } from '../../auth/identity.js';
+import { isPluginResponse } from '../../graphql/admission.js';
 import type { GatewayContext } from '../../graphql/context.js';
 import { findHttpError, type GraphQLHttpError } from '../../graphql/errors/http-error.js';
 import { eventStream } from '../../graphql/media-type.js';
+import { isPrepared } from '../../graphql/prepare-operation.js';
 import { isSubscription, runOperation } from '../../graphql/run-operation.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { addWarningToJson } from '../../graphql/warnings.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
 import type { PageOrigins } from '../cross-origin.js';
-import { HttpRequestError, parseOperationRequest, buildOperationSource } from '../operation-request.js';
+import {
+  HttpRequestError,
+  parseOperationRequest,
+  buildOperationSource,
+  toApolloHttpRequest,
+} from '../operation-request.js';
 import { EventStream } from './event-stream.js';
 
 /*
@@ -64,32 +72,41 @@ export class EventStreams {
    */
   async #run(request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
     const { api, connections } = this.#options;
-    const { pipeline } = api.current;
+    const { pipeline, admit } = api.current;
     const disconnected = new AbortController();
     const operation = parseOperationRequest(request);
     const context = pipeline.createContext(buildOperationSource(request, 'sse', disconnected.signal));
 
-    const prepared = pipeline.prepare(operation, context);
-    const isValid = 'document' in prepared;
-    const httpError = isValid ? null : findHttpError(prepared);
-    if (httpError !== null) return this.#sendHttpError(httpError, context, reply);
-
+    // The limit comes first, because a mutation is applied during its admission if the project has plugins.
     const releaseConnection = connections.open(getLimitKey(request.identity));
     if (releaseConnection === null)
       return this.#sendHttpError(connections.createLimitError(), context, reply);
-
-    const stream = EventStream.open(reply);
-    stream.closed.addEventListener('abort', () => {
-      this.#subscriptionStreams.delete(stream);
+    finished(reply.raw, () => {
       releaseConnection();
       disconnected.abort();
+      // A client can leave while a hook of a plugin hangs.
+      if (!reply.sent) context.tracker.end();
     });
-    if (isValid && isSubscription(prepared)) {
-      this.#subscriptionStreams.add(stream);
-      pipeline.onExpiry(request.identity, stream.closed, () => stream.end());
+
+    const admission = await admit(operation, context, { getHttpRequest: () => toApolloHttpRequest(request) });
+    if (isPluginResponse(admission)) {
+      const { isHttpError, status, headers, result } = admission;
+      if (isHttpError) return reply.code(status).headers(Object.fromEntries(headers)).send(result);
+    } else if (!isPrepared(admission)) {
+      const httpError = findHttpError(admission);
+      if (httpError !== null) return this.#sendHttpError(httpError, context, reply);
     }
 
-    await runOperation(prepared, {
+    const stream = EventStream.open(reply);
+    if ('document' in admission && isSubscription(admission)) {
+      this.#subscriptionStreams.add(stream);
+      stream.closed.addEventListener('abort', () => this.#subscriptionStreams.delete(stream));
+      pipeline.onExpiry(request.identity, stream.closed, () => stream.end());
+      // The stop can have begun during the hooks of plugins.
+      if (this.#isStopping) stream.end();
+    }
+
+    await runOperation(admission, {
       pipeline,
       tracker: context.tracker,
       next: (result) => stream.send('next', addWarningToJson(result, request.identity)),

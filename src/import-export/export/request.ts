@@ -22,7 +22,7 @@ export function parseExportQuery(job: FileJob): ConnectionRequest {
   const queryName = space.names.many;
   job.require(`Query.${queryName}`);
 
-  const variables = { filter: parseJsonOption(job, 'filter'), orderBy: parseJsonOption(job, 'order-by') };
+  const variables = parseExportVariables(job);
   const givenArguments = Object.keys(variables).map(createVariableArgument);
   const declaredArguments = schema.getQueryType()?.getFields()[queryName]?.args ?? [];
 
@@ -33,6 +33,11 @@ export function parseExportQuery(job: FileJob): ConnectionRequest {
 
   for (const { name, type } of declaredArguments) job.requireInput(values[name], type);
   return parsePageRequest(space, values, context);
+}
+
+/** Returns the options `filter` and `order-by` as the variables of the list query, before their coercion. */
+export function parseExportVariables(job: FileJob): Record<'filter' | 'orderBy', unknown> {
+  return { filter: parseJsonOption(job, 'filter'), orderBy: parseJsonOption(job, 'order-by') };
 }
 
 /** Returns null if the option is missing or empty. */

@@ -1,4 +1,10 @@
-import { getNamedType, isEnumType, isInputObjectType, type GraphQLNamedType } from 'graphql';
+import {
+  getNamedType,
+  isEnumType,
+  isInputObjectType,
+  type GraphQLField,
+  type GraphQLNamedType,
+} from 'graphql';
 import { GraphQLHttpError } from '../../graphql/errors/http-error.js';
 import { findRootField } from '../../records/api/client-view.js';
 import { listInputFields, type NonEmptyFields, type SpaceField } from '../../records/model/space.js';
@@ -25,6 +31,25 @@ export const findForbiddenFields = (
 ];
 
 /**
+ * Returns the GraphQL mutation to which an import amounts, such as `addEmployee` or `upsertEmployee`.
+ * @throws GraphQLHttpError with the code FORBIDDEN, if the space has no such mutation
+ */
+export function findImportMutation(
+  { space, schema }: FileJob,
+  options: ImportOptions,
+): GraphQLField<unknown, unknown> {
+  const verb = options.upsertKey === null ? 'add' : 'upsert';
+  const mutation = findRootField(schema.getMutationType(), `${verb}${space.names.type}`);
+  if (mutation !== undefined) return mutation;
+
+  const setting = space.isReadOnly
+    ? 'read_only: true; to close it only to clients, declare mutations: false instead'
+    : 'mutations: false; only the command import can load it';
+  const message = `${space.name} does not allow imports, because it has ${setting}`;
+  throw new GraphQLHttpError(message, { code: 'FORBIDDEN' }, { status: 403, headers: {} });
+}
+
+/**
  * Requires the permissions of the equivalent GraphQL mutation, such as `addEmployee` or `upsertEmployee`. Returns the input fields
  * of that mutation that the caller may not use, so that each row can be checked against them.
  * @throws GraphQLHttpError with the code FORBIDDEN
@@ -34,20 +59,13 @@ export function authorizeImport(
   options: ImportOptions,
   { isByOperator }: { readonly isByOperator: boolean },
 ): ForbiddenFields {
-  const { space, schema } = job;
+  const { space } = job;
   // `mutations: false` closes a space only to clients.
   if (isByOperator && !space.hasMutations && !space.isReadOnly) return { forValues: [], forNulls: [] };
 
-  const verb = options.upsertKey === null ? 'add' : 'upsert';
-  const mutation = findRootField(schema.getMutationType(), `${verb}${space.names.type}`);
-  const inputType = getNamedType(mutation?.args[0]?.type);
-  if (mutation === undefined || inputType === undefined) {
-    const setting = space.isReadOnly
-      ? 'read_only: true; to close it only to clients, declare mutations: false instead'
-      : 'mutations: false; only the command import can load it';
-    const message = `${space.name} does not allow imports, because it has ${setting}`;
-    throw new GraphQLHttpError(message, { code: 'FORBIDDEN' }, { status: 403, headers: {} });
-  }
+  const mutation = findImportMutation(job, options);
+  const inputType = getNamedType(mutation.args[0]?.type);
+  if (inputType === undefined) throw new Error(`${mutation.name} has no input`);
 
   job.require(`Mutation.${mutation.name}`);
   if (options.upsertKey !== null) requireKeyPermission(job, inputType, options.upsertKey);

@@ -7,7 +7,7 @@ import { withPermissions } from '../../support/fakes/identities.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { type GatewayUnderTest, startGateway } from '../http/gateway-under-test.js';
 
-/* Plugins of Apollo Server get every operation over HTTP. */
+/* The hooks of plugins over plain HTTP. plugin-transports.test.ts compares the transports. */
 
 const calls: unknown[][] = [];
 
