@@ -5,7 +5,7 @@ export interface Employee {
   readonly id: number;
   readonly name: string;
   readonly position: string;
-  /** In whole units of currency. */
+  /** In whole units of currency. Private: for a caller without `salaries:read`, reading it throws, and copies of the row lack it, unless `rows` bypasses this space. */
   readonly salary: number;
 }
 

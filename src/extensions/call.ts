@@ -1,6 +1,7 @@
 import { GraphQLError } from 'graphql';
 import type { Identity } from '../auth/identity.js';
 import { runWithTimeout, type Clock } from '../base/clock.js';
+import { claimFirstOccurrence } from '../base/first-occurrence.js';
 import type { ContentionObserver } from '../observability/operation-observer.js';
 import type { RecordContext } from '../records/context.js';
 import type { Store } from '../records/store/store.js';
@@ -51,18 +52,30 @@ export const createPublicCaller = ({ subject, claims, permissions }: Identity): 
   has: (permission) => permissions.has(permission),
 });
 
-function openStore(rows: CustomOperation['rows'], callerStore: Store): Store {
-  if (rows === undefined || rows === 'visible') return callerStore;
-  return callerStore.withAllRows(rows === 'all' ? 'all' : rows.all);
+type Code = NamedCode & Pick<CustomOperation, 'rows' | 'run'>;
+
+/** Returns the store through which custom code reaches rows. It bypasses the rules that the option `rows` names. */
+export function openCodeStore(code: Code, callerStore: Store): Store {
+  const { rows = 'visible' } = code;
+  const bypass = typeof rows === 'object' ? rows.all : rows;
+  return callerStore.forCustomCode({
+    bypass: bypass === 'visible' ? [] : bypass,
+    onRefusal: (coordinate, permission) => warnOfPrivateField(code, coordinate, permission),
+  });
 }
 
-/** Creates the context of one call. `store` gives access to rows, and bypasses the rules that the option `rows` names. */
-export const createCallContext = (
-  { rows }: Pick<CustomOperation, 'rows'>,
-  context: CustomOperationContext,
-): CustomCallContext => ({
+/** The client's error names only the missing permission. This warning tells the author of the code what to do, once for each field. */
+function warnOfPrivateField({ name, place, run }: Code, coordinate: string, permission: string): void {
+  if (!claimFirstOccurrence(run, `private field ${coordinate}`)) return;
+  process.emitWarning(
+    `${place}: ${name} was refused the private field ${coordinate}, because its caller lacks ${permission}. If the code needs the field, require that permission, or bypass the rules of its space with rows. This is logged only once`,
+  );
+}
+
+/** Creates the context of one call. */
+export const createCallContext = (code: Code, context: CustomOperationContext): CustomCallContext => ({
   ...context,
-  store: openStore(rows, context.store),
+  store: openCodeStore(code, context.store),
   plainRows: new PlainRows(context.store),
 });
 

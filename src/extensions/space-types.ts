@@ -181,12 +181,18 @@ function printRowInterface(space: Space): string[] {
   return [...printDocComment(description), ...printBlock(`export interface ${names.type}`, properties)];
 }
 
+function describeRowProperty({ description, permission }: SpaceField): string | null {
+  if (permission === null) return description;
+  const note = `Private: for a caller without \`${permission}\`, reading it throws, and copies of the row lack it, unless \`rows\` bypasses this space.`;
+  return description === null ? note : `${description} ${note}`;
+}
+
 function printRowProperty(space: Space, field: SpaceField): string[] {
   // A field is also null if its read rule hides it from the caller.
   const isNullable = field.isNullable || field.readRule !== null;
   const type = printFieldType({ ...field, isNullable });
   return [
-    ...printDocComment(field.description),
+    ...printDocComment(describeRowProperty(field)),
     ...printWithFormerName(space, field.graphqlName, (name) => `readonly ${name}: ${type};`),
   ];
 }

@@ -16,6 +16,7 @@ import { printDecimalObject } from '../records/values/exact-number.js';
 import { jsonScalar } from '../records/values/json.js';
 import { bigIntScalar } from '../records/values/scalars.js';
 import { createReadLimitError } from './database/read-budget.js';
+import { assertNoneWithheld } from './database/withheld-fields.js';
 import type { ShapesByName, TypeShape } from './declaration.js';
 import { toPlainFilter } from './filter-values.js';
 
@@ -235,6 +236,7 @@ function reportLongList(shape: ListShape, length: number, { path, isCommitted }:
 }
 
 function parseResultFields(shapes: ShapesByName, object: Input, options: ResultOptions): Input {
+  assertNoneWithheld(object, (name) => Object.hasOwn(shapes, name));
   const entries = parseEach(Object.entries(shapes), ([name, shape]) => {
     try {
       return [

@@ -1,5 +1,6 @@
 import type { Clock } from '../base/clock.js';
 import type { TaskRun } from '../extensions/api.js';
+import { openCodeStore } from '../extensions/call.js';
 import type { Claim } from '../extensions/contention/claims.js';
 import { type QueuedWork, UnitOfWork } from '../extensions/database/database.js';
 import { PlainRows } from '../extensions/database/plain-rows.js';
@@ -65,7 +66,9 @@ export function openTaskStore(
   timeoutMs: number,
 ): Store {
   const store = openStore({ deadlineAt: clock.now() + timeoutMs, observer: tally }, caller?.restored);
-  return typeof kind.rows === 'object' ? store.withAllRows(kind.rows.all) : store;
+  if (caller === undefined) return store;
+  // A stored caller keeps its limits even if the kind no longer asks for a caller.
+  return openCodeStore(kind.rows === 'all' ? { ...kind, rows: 'visible' } : kind, store);
 }
 
 /** Calls the function of a task once, and resolves to its writes. Rejects with its error, or with the reason why it was given up. */

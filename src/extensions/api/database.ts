@@ -309,7 +309,7 @@ export interface Writes<Name extends SpaceName, WithId, Done> {
   newId(): Id<Name>;
 }
 
-/** Reads all spaces from the leader, under the caller's row-level rules. The spaces in `Written` can also be changed. */
+/** Reads all spaces from the leader, under the caller's row-level rules. A private field needs the caller's permission. The spaces in `Written` can also be changed. */
 export type Database<Written extends SpaceName = never> = { readonly [Name in SpaceName]: Reads<Name> } & {
   readonly [Name in Written]: Writes<Name, void, void>;
 };

@@ -14,7 +14,7 @@ export type Rows =
   | 'all'
   | 'visible'
   | {
-      /** The spaces whose row and field rules do not apply. */
+      /** The spaces whose rules do not apply, and whose private fields the function can use for any caller. */
       readonly all: readonly SpaceName[];
     };
 
@@ -48,7 +48,7 @@ export interface Declaration<Args extends Types, Result> {
    * field, and to write the spaces in `writes`.
    */
   readonly permission?: Permission | readonly Permission[];
-  /** With `all`, the function bypasses the caller's row-level rules, or only those of the listed spaces. It then needs `permission`. Default: `visible`. */
+  /** With `all`, the function bypasses row-level rules and the permissions of private fields, or only those of the listed spaces. It then needs `permission`. Default: `visible`. */
   readonly rows?: Rows;
   /**
    * The limit for the total cost of the reads in one call. By default, the rows that they examine and return are limited instead.

@@ -44,7 +44,7 @@ export interface RouteDeclaration<Path extends string, Written extends SpaceName
    * field, and to write the spaces in `writes`.
    */
   readonly permission?: Permission | readonly Permission[];
-  /** With `all`, the handler bypasses row-level rules, or only those of the listed spaces. It then needs `permission` or `public`. Default: `visible`. */
+  /** With `all`, the handler bypasses row-level rules and the permissions of private fields, or only those of the listed spaces. It then needs `permission` or `public`. Default: `visible`. */
   readonly rows?: Rows;
   /** The spaces that the route can change. */
   readonly writes?: readonly Written[];

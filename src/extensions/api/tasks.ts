@@ -71,7 +71,7 @@ export interface CallerOption<Tracked extends boolean> {
    * not inherit `rows` from that code. A rule of another space that inherits from a listed space still applies.
    */
   readonly rows?: {
-    /** The spaces whose row and field rules do not apply. */
+    /** The spaces whose rules do not apply, and whose private fields the task can use for any caller. */
     readonly all: readonly SpaceName[];
   };
 }

@@ -16,7 +16,7 @@ export function createAbsentFieldGuard(space: Space): (plain: Input) => Input {
 
   const properties = listGraphqlNames(space.derived)
     .filter((name) => !isReadImplicitly(name))
-    .map((name) => ({ name, descriptor: createUnreadProperty(space, name) }));
+    .map((name) => ({ name, descriptor: createAbsentProperty(name, () => refuseUnreadField(space, name)) }));
   return (plain) => {
     for (const { name, descriptor } of properties) {
       if (!Object.hasOwn(plain, name)) Object.defineProperty(plain, name, descriptor);
@@ -31,9 +31,11 @@ function refuseUnreadField(space: Space, name: string): never {
   );
 }
 
-const createUnreadProperty = (space: Space, name: string): PropertyDescriptor => ({
+/** Describes a property that copies and JSON lack. `refuse` must throw. */
+export const createAbsentProperty = (name: string, refuse: () => void): PropertyDescriptor => ({
   configurable: true,
-  get: () => refuseUnreadField(space, name),
+  enumerable: false,
+  get: refuse,
   // The code can still use the name for a value of its own.
   set(value: unknown) {
     Object.defineProperty(this, name, { value, configurable: true, enumerable: true, writable: true });

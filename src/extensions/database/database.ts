@@ -18,6 +18,7 @@ import {
   type WriteStep,
 } from '../../records/query/write.js';
 import { ReadPatterns } from '../../records/query/read-patterns.js';
+import type { PrivateFields } from '../../records/store/private-fields.js';
 import type { StoreTransaction, TransactionOptions } from '../../records/store/transaction/transaction.js';
 import { ClusterUnavailableError, NotAvailableError } from '../../replicaset/errors.js';
 import { OperationDeadlineError } from '../call.js';
@@ -57,6 +58,7 @@ export class UnitOfWork {
   readonly #readsOwnWrites: boolean;
   readonly #inputPaths: InputPaths;
   readonly #transaction: StoreTransaction;
+  readonly #privateFields: PrivateFields | null;
   /** The call of `db` that has made each step, at the index of that step. */
   readonly #writeCalls: WriteCall[] = [];
   readonly #enqueuedTasks: EnqueuedTasks;
@@ -96,6 +98,7 @@ export class UnitOfWork {
       onStaleRead: (space) => reportStaleRead(operation, space),
     });
     this.#transaction = transaction;
+    this.#privateFields = store.privateFields;
     this.db = this.#createDatabase({ ...context, store: commit === undefined ? meteredStore : store });
   }
 
@@ -315,6 +318,7 @@ export class UnitOfWork {
       );
 
     const linkedStep = parent ? linkToParent(step, parent, steps) : step;
+    this.#privateFields?.assertStep(linkedStep);
     this.#transaction.addStep(linkedStep);
     this.#writeCalls.push(call);
     return steps.length - 1;

@@ -20,6 +20,7 @@ import { findTaskKind, type TaskKind } from '../tasks/task-kind.js';
 import { createTaskOwner } from '../tasks/task-owner.js';
 import { copyAsJson } from '../values.js';
 import { assertKnownKeys } from './inputs.js';
+import { assertNoneWithheld } from './withheld-fields.js';
 
 /** The key of the method of `db` that `enqueue` of api.ts calls. A symbol cannot collide with the name of a space. */
 export const enqueueKey = Symbol.for('employee-gateway.enqueue');
@@ -66,6 +67,7 @@ export class EnqueuedTasks {
 
     const kind = findEnqueueableKind(task.origin);
     assertKnownKeys(options, ['at'], 'option of enqueue');
+    assertNoneWithheld(args, (argument) => Object.hasOwn(kind.args, argument));
     const argsJson = JSON.stringify(copyAsJson(args, `The arguments of ${kind.name}`));
     checkTaskFilters(kind, parseTaskArguments(argsJson, kind));
     assertKnownKeys(args, Object.keys(kind.args), `argument of ${kind.name}`);

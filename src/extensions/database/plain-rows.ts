@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { getFormerNameMap, withPresentKeys } from '../../records/model/former-names.js';
 import { listDeclaredSpaces, type Space, type SpaceField } from '../../records/model/space.js';
-import { findOverflowError, Row } from '../../records/model/row.js';
+import { findOverflowError, getRowClass, Row } from '../../records/model/row.js';
 import { findFieldUse } from '../../records/query/field-use.js';
 import type { Input } from '../../records/query/inputs.js';
 import type { MaskedRow } from '../../records/store/masks.js';
@@ -10,6 +10,7 @@ import { fromPlainRow, toPlainRow } from '../values.js';
 import { createAbsentFieldGuard } from './absent-fields.js';
 import { recordDerivedValues } from './derived-values.js';
 import { createOverwritingSetter, toObservedPlainRow } from './observed-rows.js';
+import { getWithheldFieldGuard, withoutWithheldFields } from './withheld-fields.js';
 
 /*
  * A project's custom operations work with rows as plain objects. The gateway works with masked rows, which hide the fields that access
@@ -38,14 +39,24 @@ function assertNoOverflow(row: Row, derived: readonly SpaceField[] = []): void {
 }
 
 /** Returns a function that converts a row to the object that custom code gets. It evaluates no rule. */
-export function createRowConverter(space: Space, derived: readonly SpaceField[] = []): (row: Row) => Input {
+export function createRowConverter(
+  space: Space,
+  { store, derived = [] }: ConversionOptions,
+): (row: Row) => Input {
   const guard = createAbsentFieldGuard(space);
+  const withhold = getWithheldFieldGuard(space, store.privateFields);
   return (row) => {
     const use = findFieldUse(row);
     const values = use ? toObservedPlainRow(space, row, { use, derived }) : toPlainRow(space, row, derived);
-    const plain = recordDerivedValues(values, derived);
+    const plain = recordDerivedValues(withhold(values), derived);
     return guard(addFormerProperties(space, plain));
   };
+}
+
+/** A row as it was read, and the private fields that its plain row lacks. */
+interface CompleteRow {
+  readonly row: Row;
+  readonly withheld: readonly SpaceField[];
 }
 
 /** Converts the rows of one call of an operation. A row that the operation returns hides the same fields as when it was read. */
@@ -55,6 +66,8 @@ export class PlainRows {
    * the plain object itself, and a string of space and id. The string finds the row if the operation returns a copy of the object.
    */
   readonly #originals = new Map<object | string, MaskedRow>();
+  /** Like `#originals`, for the plain rows that lack private fields. */
+  readonly #completeRows = new Map<object | string, CompleteRow>();
   readonly #callerStore: Store;
 
   /** `callerStore` must apply the caller's rules, even if the operation itself reads without rules. */
@@ -66,14 +79,20 @@ export class PlainRows {
   async toPlain(space: Space, rows: readonly MaskedRow[], options: ConversionOptions): Promise<Input[]> {
     const { store } = options;
     const hasFieldRules = store.hasFieldRules(space);
+    const withheld = store.privateFields?.listWithheld(space) ?? [];
     const revealedRows = await store.revealAll(space, rows);
-    const convert = createRowConverter(space, options.derived);
+    const convert = createRowConverter(space, options);
     return revealedRows.map((row) => {
       assertNoOverflow(row, options.derived);
       const plain = convert(row);
       if (hasFieldRules) {
         this.#originals.set(plain, row);
         this.#originals.set(buildRowKey(space, row.id), row);
+      }
+      if (withheld.length > 0) {
+        const complete = { row, withheld };
+        this.#completeRows.set(plain, complete);
+        this.#completeRows.set(buildRowKey(space, row.id), complete);
       }
       return plain;
     });
@@ -85,13 +104,32 @@ export class PlainRows {
    */
   fromPlain(space: Space, given: Input): MaskedRow | null {
     const plain = withPresentProperties(space, given);
-    const hasAllFields = space.fields.every(({ graphqlName }) => graphqlName in plain);
-    if (!hasAllFields) return null;
+    const key = buildRowKey(space, plain['id']);
+    const complete = this.#completeRows.get(given) ?? this.#completeRows.get(key);
+    const row = toCompleteRow(space, plain, complete);
+    if (row === null) return null;
 
-    const row = fromPlainRow(space, plain);
-    const original = this.#originals.get(given) ?? this.#originals.get(buildRowKey(space, plain['id']));
+    const original = this.#originals.get(given) ?? this.#originals.get(key);
     return this.#callerStore.mask(space, row, original);
   }
+}
+
+/**
+ * Converts a plain row, and takes the withheld fields that it lacks from the row as it was read. Rules and computed fields can need them,
+ * and GraphQL refuses them to the caller. Returns null if any other field is missing.
+ */
+function toCompleteRow(space: Space, plain: Input, complete: CompleteRow | undefined): Row | null {
+  const missing = space.fields.filter(({ graphqlName }) => !(graphqlName in plain));
+  if (missing.length === 0) return fromPlainRow(space, plain);
+
+  // The two names of a renamed space can have their own field objects.
+  const isWithheld = ({ name }: SpaceField) => complete?.withheld.some((field) => field.name === name);
+  if (complete === undefined || !missing.every(isWithheld)) return null;
+
+  const given = fromPlainRow(space, plain);
+  const values = space.fields.map((field) => Row.raw(missing.includes(field) ? complete.row : given, field));
+  const SpaceRow = getRowClass(space);
+  return new SpaceRow(values);
 }
 
 /** Returns a string that identifies a row, and is equal for both names of a renamed space. */
@@ -115,14 +153,15 @@ export function addFormerProperties(space: Space, plain: Input): Input {
 }
 
 /**
- * Returns the values that an operation has given, under their present names only. A copy of a row has a renamed field
+ * Returns the values that an operation has given, under their present names only, and without withheld fields. A copy of a row has a renamed field
  * under both names. If the two values differ, the value that the operation has changed wins.
  * @throws TypeError if the two names have different new values
  */
-export function withPresentProperties(space: Space, given: Input): Input {
+export function withPresentProperties(space: Space, passed: Input): Input {
   // Untyped code can pass anything. Later checks refuse a value that is no object.
-  if (typeof given !== 'object' || given === null) return given;
+  if (typeof passed !== 'object' || passed === null) return passed;
 
+  const given = withoutWithheldFields(passed);
   let result = given;
   for (const [former, present] of getFormerNameMap(space)) {
     const hasBothNames = Object.hasOwn(given, former) && Object.hasOwn(given, present);

@@ -136,8 +136,10 @@ function warnOfPartialCount(operation: DatabaseUser, space: Space): void {
   if (operation.rows !== undefined) return;
   // A client's filter must select only from the rows that the client sees.
   if (listFilterShapes(Object.values(operation.args)).some((filter) => filter.space === space)) return;
-  const hasReadRule = findRulePath(space, 'read') !== null;
-  if (!hasReadRule || !claimFirstOccurrence(operation, 'partial count')) return;
+  const rulePath = findRulePath(space, 'read');
+  if (rulePath === null || space.rules.get(rulePath) === true) return;
+  // Each request to a route has its own `operation`.
+  if (!claimFirstOccurrence(operation.run, `partial count ${operation.name}`)) return;
 
   process.emitWarning(
     `${operation.place}: ${operation.name} counts only the ${space.name} that its caller may read. Declare rows: 'all' to count all of them, or rows: 'visible' to keep that`,
@@ -174,7 +176,9 @@ async function findRows(space: Space, options: FindOptions, context: DatabaseCon
     ...parseListArguments(space, graphqlArgs),
     filter: parsePassedFilter(space, filter, spaces),
   };
-  const request = createPageRequest(list, context);
+  const withheld = store.privateFields?.listWithheld(space) ?? [];
+  const permissions = { has: (name: string) => withheld.every(({ permission }) => permission !== name) };
+  const request = createPageRequest(list, { store, permissions });
   const { order } = request.scope;
   const afterKey = after == null ? null : parseAfterOption(space, after, order);
   const requested = parseDerivedOption(space, options.derived);

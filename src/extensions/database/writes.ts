@@ -29,6 +29,7 @@ import {
 } from './inputs.js';
 import { withPresentProperties } from './plain-rows.js';
 import { parseRefusalHandler, type RefusalHandler } from './refused-writes.js';
+import { assertNoneWithheld } from './withheld-fields.js';
 
 /*
  * The methods with which a project's custom mutation writes a space, such as `db.users.add`. They only validate their input and queue a
@@ -94,6 +95,13 @@ const normalizeValues = (space: Space, given: Input): Input =>
 const toWritableValues = (space: Space, given: Input): Input =>
   withoutCopiedDerived(space, normalizeValues(space, given));
 
+/** A new row must not silently lose the values that were withheld from the row of which it is a copy. */
+function toNewRowValues(space: Space, given: Input): Input {
+  const values = normalizeValues(space, given);
+  assertNoneWithheld(values, (name) => space.fields.some(({ graphqlName }) => graphqlName === name));
+  return withoutCopiedDerived(space, values);
+}
+
 function queueAdd(
   { space, queue, parent }: WriteScope,
   givenRow: Input,
@@ -101,7 +109,7 @@ function queueAdd(
 ): number {
   assertKnownKeys(options, ['onRefusal'], 'option of add');
   const onRefusal = parseRefusalHandler(options.onRefusal);
-  const input = toWritableValues(space, givenRow);
+  const input = toNewRowValues(space, givenRow);
   const { values, childRelations } = separateChildren(space, input, queue.spaces);
   const parseStep = () => {
     checkNewRow(space, values);
@@ -157,7 +165,7 @@ function queueUpsert(
   givenRow: Input,
   options: RefusalOption & { readonly by?: unknown } = {},
 ): number {
-  const input = toWritableValues(space, givenRow);
+  const input = toNewRowValues(space, givenRow);
   assertKnownKeys(options, ['by', 'onRefusal'], 'option of an upsert');
   const onRefusal = parseRefusalHandler(options.onRefusal);
   const uniqueKey = findUniqueKey(space, options.by);

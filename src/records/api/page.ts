@@ -71,7 +71,7 @@ interface PageOptions {
    * and that condition can come from the rule as well as from the filter.
    */
   readonly store?: Pick<Store, 'ruleOf' | 'maskOrder' | 'isSelectOnly'>;
-  /** Those of a client, which gets cursors. Custom code has none. */
+  /** Decide whether an index may break ties by a private field. If absent, it may. */
   readonly permissions?: Permissions;
   /** Restricts the list to the rows that refer to one row. */
   readonly refersTo?: ParentReference | null;

@@ -451,7 +451,7 @@ function listUpdatedSpaces(step: WriteStep, spaces: readonly Space[]): readonly 
 }
 
 /** Lists the fields whose stored values decide whether a step succeeds. A caller could infer these values by trying writes. */
-function listComparedFields(step: WriteStep): readonly SpaceField[] {
+export function listComparedFields(step: WriteStep): readonly SpaceField[] {
   const expected = 'expected' in step ? step.expected : {};
   const increment = 'increment' in step ? (step.increment ?? {}) : {};
   const fields = step.space.fields.filter(({ name }) => name in expected || name in increment);

@@ -17,7 +17,7 @@ declare const isMasked: unique symbol;
 /**
  * A row without the values that rules hide from its caller. Evaluating a rule can cost a read, so a field with a
  * rule has no value until `Store.reveal` has evaluated the rule. The `permission` of a field is not handled here:
- * GraphQL checks it before the execution.
+ * GraphQL checks it before the execution, and private-fields.ts for custom code.
  */
 export type MaskedRow = Row & { readonly [isMasked]: true };
 

@@ -48,6 +48,7 @@ import {
 } from './masks.js';
 import { meterOperation, meterServices } from './metered-reads.js';
 import { type ReadMeter, type RowTotals, type StoreOperation } from './operation.js';
+import { PrivateFields, type CodeAccess } from './private-fields.js';
 import type { StoreCluster } from './reader.js';
 import { testRow, type RowTestScope } from './row-tests.js';
 import { SnapshotReader } from './snapshot-reader.js';
@@ -83,6 +84,11 @@ const dependsOnClaims = ({ hasRules, ruleMistakes, fields }: Space): boolean =>
   ruleMistakes.length > 0 ||
   fields.some(({ preset, updateClaim }) => preset !== null || updateClaim !== null);
 
+interface CallerOfStore extends StoreCaller {
+  /** Set only for custom code. */
+  readonly privateFields?: PrivateFields;
+}
+
 /**
  * Reads, writes and follows rows for one caller during one operation. It is the only way to rows, so row-level
  * rules are applied in one place, and each returned row is a `MaskedRow`, which lacks the values that rules hide.
@@ -92,7 +98,7 @@ const dependsOnClaims = ({ hasRules, ruleMistakes, fields }: Space): boolean =>
  */
 export class Store {
   readonly #services: StoreServices;
-  readonly #caller: StoreCaller;
+  readonly #caller: CallerOfStore;
   /** The rules of the caller. Null if the declaration has neither rules nor fields that a claim fills. */
   readonly #access: Access | null;
   /** The rules with which derived fields are computed. In a declaration without rules, null until a read has such a field. */
@@ -101,7 +107,7 @@ export class Store {
 
   constructor(
     services: StoreServices,
-    caller: StoreCaller,
+    caller: CallerOfStore,
     access: Access | null,
     operation: StoreOperation,
   ) {
@@ -131,6 +137,11 @@ export class Store {
 
   get isSelectOnly(): boolean {
     return this.#services.cluster.isSelectOnly === true;
+  }
+
+  /** The fields that are withheld from custom code. Null if it may use all fields, and for the generated API. */
+  get privateFields(): PrivateFields | null {
+    return this.#caller.privateFields ?? null;
   }
 
   /** Returns a store of the same caller for another operation, such as one event of a subscription. */
@@ -211,6 +222,16 @@ export class Store {
     return new Store(this.#services, caller, new Access(cluster, this.#caller, bypass), this.#operation);
   }
 
+  /** Returns the store for custom code, which bypasses the rules of some spaces, and guards the private fields of the others. */
+  forCustomCode({ bypass, onRefusal }: CodeAccess): Store {
+    const store = bypass === 'all' || bypass.length > 0 ? this.withAllRows(bypass) : this;
+    const { spaces } = this.#services;
+    const { permissions } = this.#caller;
+    const privateFields = PrivateFields.of({ spaces, permissions, bypass, onRefusal });
+    if (privateFields === null) return store;
+    return new Store(this.#services, { privateFields, ...store.#caller }, store.#access, this.#operation);
+  }
+
   /** Returns the filter of the rows that the caller can see. Throws if the rules of the space are invalid. */
   ruleOf(space: Space): RowFilter {
     return this.#access?.getReadFilter(space) ?? everyRow;
@@ -244,10 +265,11 @@ export class Store {
 
   /**
    * Reads the rows that the caller can see. Fields with a rule have no value until `reveal` is called. Throws like
-   * `Access.restrictRead`, and rejects like `Reader.read`.
+   * `Access.restrictRead` and `PrivateFields.assertRead`, and rejects like `Reader.read`.
    */
   read<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults<MaskedRow>[Kind]>;
   read(requested: Read): Promise<ReadResults[ReadKind]> {
+    this.#caller.privateFields?.assertRead(requested);
     const read = this.completeRead(requested);
     // Counts and groups have no rows to mask, and `restrictRead` has masked or refused any use of a hidden field.
     const isPlain = read.kind === 'count' || read.kind === 'groups' || !this.hasFieldRules(read.space);
@@ -262,7 +284,7 @@ export class Store {
     }));
   }
 
-  /** Returns a read as the nodes get it: with the caller's rules, and with the fields that these need. Throws like `read`. */
+  /** Returns a read as the nodes get it: with the caller's rules, and with the fields that these need. Throws like `Access.restrictRead`. */
   completeRead(requested: Read): Read {
     if (this.#access === null) return this.#withViewpoint(requested);
     const read: Read = this.#withViewpoint(this.#access.restrictRead(requested));

@@ -52,7 +52,7 @@ export async function callForRow(
   }
 
   const buildInput = async (store: Store) => {
-    const convert = createRowConverter(space, derived);
+    const convert = createRowConverter(space, { store, derived });
     const shownRow = store.hasFieldRules(space)
       ? await store.reveal(space, store.mask(space, givenRow))
       : givenRow;

@@ -12,7 +12,15 @@ const withoutTransaction = { isolation: 'none', readOwnWrites: false } as const;
 /** The header `x-fail` has a status to return, or the code of an error to throw. */
 const createRoute = (path: string, options: object) =>
   route(
-    { method: 'POST', path, public: true, writes: ['employees'], ...withoutTransaction, ...options },
+    {
+      method: 'POST',
+      path,
+      public: true,
+      rows: 'all',
+      writes: ['employees'],
+      ...withoutTransaction,
+      ...options,
+    },
     ({ headers }, db) => {
       const failure = headers.get('x-fail');
       db.employees.add({ name: 'Ann', position: 'Clerk', salary: 1 });

@@ -22,9 +22,9 @@ import {
 /** A user, and the way in which it reaches the rows. */
 export interface Actor {
   readonly user: User;
-  /** True in custom code, which checks rules but no permissions of spaces and fields. */
+  /** True in custom code, which checks rules and the permissions of fields, but not those of spaces. */
   readonly isCode?: boolean;
-  /** The names of the spaces whose rules do not apply. */
+  /** The names of the spaces whose rules, and the permissions of whose fields, do not apply. */
   readonly bypassed?: readonly string[];
   /** True in a task with `touch: false`. */
   readonly keepsStamps?: boolean;
@@ -101,7 +101,10 @@ export class Sight {
 
   /** Returns the row with null for its hidden values. */
   mask(space: Space, row: Row): Row {
-    const hidden = space.fields.filter((field) => !this.allows(space, getFieldAccess(field).rule, row));
+    const isWithheld = (field: Field) => this.actor.isCode === true && !this.hasFieldPermission(space, field);
+    const hidden = space.fields.filter(
+      (field) => isWithheld(field) || !this.allows(space, getFieldAccess(field).rule, row),
+    );
     return { ...row, ...Object.fromEntries(hidden.map(({ name }) => [name, null])) };
   }
 
@@ -164,17 +167,18 @@ export class Sight {
     return this.hasPermission(space, 'read');
   }
 
-  hasFieldPermission(field: Field): boolean {
+  hasFieldPermission(space: Space, field: Field): boolean {
     const { permission } = getFieldAccess(field);
-    if (permission === undefined || this.actor.isCode === true) return true;
+    if (permission === undefined || this.actor.bypassed?.includes(space.name) === true) return true;
     return this.actor.user.permissions.some((each) => each === permission);
   }
 
   /** True if the caller may select, sort and aggregate a field. */
   canSelect(space: Space, field: Field): boolean {
-    if (this.actor.isCode === true) return true;
-    if (field.formula === undefined)
-      return this.hasFieldPermission(field) && this.judge(space, getFieldAccess(field).rule, null) !== false;
+    if (field.formula === undefined) {
+      if (!this.hasFieldPermission(space, field)) return false;
+      return this.actor.isCode === true || this.judge(space, getFieldAccess(field).rule, null) !== false;
+    }
 
     const { kind, relation } = field.formula;
     const target = getSpace(this.declaration, relation.target);
@@ -185,7 +189,9 @@ export class Sight {
   /** True if the caller may filter by a field, or compare it in a write. That needs access to the field in every row. */
   canCompare(space: Space, field: Field): boolean {
     if (field.formula !== undefined) return this.canSelect(space, field);
-    return this.hasFieldPermission(field) && this.judge(space, getFieldAccess(field).rule, null) === true;
+    return (
+      this.hasFieldPermission(space, field) && this.judge(space, getFieldAccess(field).rule, null) === true
+    );
   }
 
   /** Returns the field of a relation, after the space that has this field. */

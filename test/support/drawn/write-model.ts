@@ -209,7 +209,19 @@ class WriteModel {
       // The leader tests a scale with the other constraints.
       else this.#refuse('constraint', 'CONSTRAINT_VIOLATED', 'invalid value');
     }
-    if (this.#sight.actor.isCode !== true) this.#checkPermissions();
+    if (this.#sight.actor.isCode === true) this.#checkPrivateFieldsInCode();
+    else this.#checkPermissions();
+  }
+
+  #checkPrivateFieldsInCode(): void {
+    const [space, sight] = [this.#space, this.#sight];
+    if (this.#listGuardedFields().some((field) => !sight.hasFieldPermission(space, field)))
+      this.#refuse('request', 'FORBIDDEN', guardCauses.privateField);
+
+    if (this.#write.kind !== 'remove') return;
+    const lists = space.relations.filter(({ isInverse }) => isInverse);
+    if (lists.some((list) => !sight.hasFieldPermission(...sight.getReference(space, list))))
+      this.#refuse('request', 'FORBIDDEN', 'compares a hidden field');
   }
 
   /** What GraphQL refuses before the execution. */
@@ -221,7 +233,7 @@ class WriteModel {
     // The `permission` of a field also refuses an upsert that would add its row.
     const mayOverwrite = (field: Field) =>
       kind === 'upsert'
-        ? sight.hasFieldPermission(field)
+        ? sight.hasFieldPermission(space, field)
         : kind !== 'update' || sight.canSelect(space, field);
     if (this.#listGivenFields().some((field) => field.write === undefined && !mayOverwrite(field)))
       this.#refuse('request', 'FORBIDDEN', guardCauses.privateField);

@@ -144,7 +144,7 @@ export const failLate = mutation(
 const account = { name: t.string, email: t.string, teamId: t.nullable(t.id) };
 
 export const signUp = mutation(
-  { args: account, returns: t.id, writes: ['teams', 'users'], permission: [] },
+  { args: account, returns: t.id, writes: ['teams', 'users'], permission: [], rows: 'all' },
   (user, db) => db.users.add(user),
   ({ users }) => users[0].id,
 );
@@ -156,7 +156,13 @@ export const invite = mutation(
 );
 
 export const leave = mutation(
-  { args: { email: t.string, name: t.string }, returns: t.id, writes: ['users'], permission: [] },
+  {
+    args: { email: t.string, name: t.string },
+    returns: t.id,
+    writes: ['users'],
+    permission: [],
+    rows: 'all',
+  },
   async ({ email, name }, db) => {
     const [user] = await db.users.find({ filter: { email: { eq: email } } });
     db.users.remove(user.id, { expected: { ...user, name } });
