@@ -15,7 +15,7 @@ import { writeOnce } from '../../support/drawn/write-steps.js';
 
 /* test/support/drawn/README.md describes the generator and the model. */
 
-const writeCount = 100;
+const writeCount = 150;
 /** Of applied writes, and of refusals by rules. Another seed can draw rules that allow few writes. */
 const minKindCount = usesDefaultSeeds() ? 10 : 5;
 
