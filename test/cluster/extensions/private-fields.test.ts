@@ -325,7 +325,7 @@ test('a task with each visits no row if its filter tests a private field', async
   const probe = TaskProbe.install();
   await bob.post('mutation { start(kind: "eachRich", script: "") }');
   const refusal = 'eachRich was refused the private field User.salary';
-  await waitFor('the attempt has failed', () => warn.mock.calls.join().includes(refusal));
+  await waitFor('the attempt has failed', () => JSON.stringify(warn.mock.calls).includes(refusal));
   expect(probe.listCalls('eachRich')).toEqual([]);
 });
 
