@@ -5,7 +5,7 @@ import { createPageRequest, parseListArguments } from '../../records/api/page.js
 import { wholeConnection } from '../../records/api/selections.js';
 import { findRank, getRankedField } from '../../records/model/derived.js';
 import { toPresentName } from '../../records/model/former-names.js';
-import { findRulePath, isDerived, listReadableFields, type Space } from '../../records/model/space.js';
+import { hasHidingRule, isDerived, listReadableFields, type Space } from '../../records/model/space.js';
 import { computeFilterArgumentCost } from '../../records/query/filter-cost.js';
 import type { Input } from '../../records/query/inputs.js';
 import {
@@ -136,8 +136,7 @@ function warnOfPartialCount(operation: DatabaseUser, space: Space): void {
   if (operation.rows !== undefined) return;
   // A client's filter must select only from the rows that the client sees.
   if (listFilterShapes(Object.values(operation.args)).some((filter) => filter.space === space)) return;
-  const rulePath = findRulePath(space, 'read');
-  if (rulePath === null || space.rules.get(rulePath) === true) return;
+  if (!hasHidingRule(space)) return;
   // Each request to a route has its own `operation`.
   if (!claimFirstOccurrence(operation.run, `partial count ${operation.name}`)) return;
 

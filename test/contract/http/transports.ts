@@ -4,6 +4,8 @@ import { SubscriptionClient } from 'subscriptions-transport-ws';
 import { WebSocket } from 'ws';
 import type { GatewayUnderTest } from './gateway-under-test.js';
 
+type Address = Pick<GatewayUnderTest, 'url' | 'socketUrl'>;
+
 export interface Operation {
   readonly query: string;
   readonly variables?: Record<string, unknown>;
@@ -68,7 +70,7 @@ function transport(subscribe: Subscribe, dispose: () => void): Transport {
 const isErrors = (error: unknown): error is unknown[] => Array.isArray(error);
 
 /** A query or mutation by POST, as `fetch` sends it. */
-export function overHttp({ url }: GatewayUnderTest, shown: Shown = {}): Transport {
+export function overHttp({ url }: Address, shown: Shown = {}): Transport {
   async function ask(operation: Operation, sink: Sink, signal: AbortSignal): Promise<void> {
     const response = await fetch(`${url}/graphql`, {
       method: 'POST',
@@ -90,7 +92,7 @@ export function overHttp({ url }: GatewayUnderTest, shown: Shown = {}): Transpor
 }
 
 /** `graphql-transport-ws`, by graphql-ws. */
-export function overSocket({ socketUrl }: GatewayUnderTest, shown: Shown = {}): Transport {
+export function overSocket({ socketUrl }: Address, shown: Shown = {}): Transport {
   const client = createSocketClient({
     url: socketUrl,
     webSocketImpl: WebSocket,
@@ -104,7 +106,7 @@ export function overSocket({ socketUrl }: GatewayUnderTest, shown: Shown = {}): 
 }
 
 /** `graphql-ws`, by the library that GraphQL Playground is built with. */
-export function overLegacySocket({ socketUrl }: GatewayUnderTest, shown: Shown = {}): Transport {
+export function overLegacySocket({ socketUrl }: Address, shown: Shown = {}): Transport {
   const options = { reconnect: false, connectionParams: { ...shown } };
   const client = new SubscriptionClient(socketUrl, options, WebSocket);
   return transport(
@@ -125,7 +127,7 @@ export function overLegacySocket({ socketUrl }: GatewayUnderTest, shown: Shown =
 const plainErrors = (result: Result): Result => JSON.parse(JSON.stringify(result));
 
 /** Server-sent events, by graphql-sse. */
-export function overStream({ url }: GatewayUnderTest, shown: Shown = {}): Transport {
+export function overStream({ url }: Address, shown: Shown = {}): Transport {
   const client = createStreamClient({
     url: `${url}/graphql/stream`,
     retryAttempts: 0,
