@@ -10,6 +10,8 @@ export interface Clock {
 
 /** The time that a project's code, rows and clients see. Tokens, deadlines and the change log have the real time. */
 export interface ProjectTime {
+  /** How far the project's time is ahead of the real time. */
+  readonly offsetMs: number;
   date(): Date;
   /** Returns what the project's time was at a real time. */
   fromReal(realDate: Date): Date;

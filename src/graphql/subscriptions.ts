@@ -150,7 +150,10 @@ class SharedEventExecutor {
     if (typeof event !== 'object' || event === null) return this.#execute(event, prepared);
 
     const results = this.#getOrCreateResults(event, prepared.document);
-    return results.getOrInsertComputed(subscriptionKey, () => this.#execute(event, prepared));
+    // A result for an earlier time of the rules can have related rows that the caller has lost since.
+    const { ruleTime } = prepared.contextValue.store;
+    const key = ruleTime === undefined ? subscriptionKey : `${ruleTime} ${subscriptionKey}`;
+    return results.getOrInsertComputed(key, () => this.#execute(event, prepared));
   }
 
   #getOrCreateResults(event: object, document: DocumentNode): ResultsByKey {

@@ -40,6 +40,8 @@ export interface NodeStatus {
   readonly awaitsGrants?: boolean | undefined;
   /** Null for a select-only node. */
   readonly clocks: NodeClocks | null;
+  /** How far the time of day that the node trusts is ahead of its monotonic clock. Absent if the node does not report that time. */
+  readonly trustedTimeAheadMs?: number | undefined;
   /** Null for a select-only node. */
   readonly memory: NodeMemory | null;
   /**
@@ -338,6 +340,7 @@ const statusSchema = z
     awaits_grants: z.boolean().optional(),
     monotonic_time: orNull(z.number()),
     wall_time: orNull(z.number()),
+    trusted_time: z.number().optional(),
     memory: orNull(memorySchema),
     disk: z.object({ directory: text, free: z.number(), needed: z.number() }).optional(),
     archive: archiveStatusSchema.optional(),
@@ -368,6 +371,7 @@ const statusSchema = z
       awaits_grants,
       monotonic_time,
       wall_time,
+      trusted_time,
       package_version,
       declaration_problems,
       buckets,
@@ -387,6 +391,8 @@ const statusSchema = z
       handover: handover_cause && { term: handover_term ?? 0, cause: handover_cause },
       disturbedJoins: disturbed_joins,
       clocks: convertClocks(monotonic_time, wall_time),
+      ...(trusted_time !== undefined &&
+        monotonic_time !== null && { trustedTimeAheadMs: 1000 * (trusted_time - monotonic_time) }),
       instanceUuid: instance_uuid,
       bootId: boot_id,
       uptimeSeconds: uptime,

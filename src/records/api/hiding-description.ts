@@ -73,7 +73,7 @@ export function canHideRelatedRows(
   return !isDeepStrictEqual(rule.rule, getReadRule(parent));
 }
 
-/** Unlike `decideRule`, which grants access, this assumes that every required and enforced reference leads to a row. */
+/** Unlike `decideRule`, which grants access, this assumes that every required and enforced reference leads to a row, unless that row can expire. */
 function matchesEveryRow(space: Space, rule: Rule, view: ClientView): boolean {
   if (typeof rule === 'boolean') return rule;
   if (rule.kind === 'and') return rule.rules.every((part) => matchesEveryRow(space, part, view));
@@ -84,7 +84,7 @@ function matchesEveryRow(space: Space, rule: Rule, view: ClientView): boolean {
   const parent = findSpace(rule.space, view.spaces);
   const isRequired = space.fields.some(({ name, isNullable }) => name === rule.by && !isNullable);
   const isEnforced = hasReferentialIntegrity(space) && hasReferentialIntegrity(parent);
-  return isRequired && isEnforced && matchesEveryRow(parent, rule.rule, view);
+  return isRequired && isEnforced && parent.expires === null && matchesEveryRow(parent, rule.rule, view);
 }
 
 const getReadRule = (space: Space) => space.rules.get(findRulePath(space, 'read') ?? '') ?? true;

@@ -367,7 +367,10 @@ function parseRelation(value: unknown, relation: RelationKey, context: RuleConte
   const { field, isList } = relation;
   const isEnforced = hasReferentialIntegrity(context.space) && hasReferentialIntegrity(relatedSpace);
   // A relation that is written out always asks for its row: `department: {}` has no other purpose.
-  const alwaysExists = typeof value === 'string' && isEnforced && !isList && !field.isNullable;
+  const isInherited = typeof value === 'string';
+  // For a rule, an expired row is missing.
+  const canBeMissing = !isEnforced || isList || field.isNullable || relatedSpace.expires !== null;
+  const alwaysExists = isInherited && !canBeMissing;
   return { ...toRelationRule(relation, rule), alwaysExists };
 }
 

@@ -30,6 +30,8 @@ export interface RelationFilter {
   readonly is_list: boolean;
   /** Follows the reference again and again, also through rows that do not match. */
   readonly is_recursive?: true | WalkLimit;
+  /** Only with a `WalkLimit`: the walk ends at a row that fails this filter. It has no relations, and `filter` includes it. */
+  readonly through?: RowFilter;
   readonly filter: RowFilter;
   /**
    * The rows of `space` that the caller may read. Absent if that space has no access rules, or if this relation is
@@ -91,12 +93,16 @@ export function unrollRelation(related: RelationFilter): RelationFilter {
   const furtherSteps = createCompoundFilter({ $related: [{ ...related, is_recursive: restOfWalk }] });
   const firstStep = toRelationFilter(
     { space, by, isList },
-    uniteFilters([intersectFilters([filter, access]), furtherSteps]),
+    uniteFilters([intersectFilters([filter, access]), restrictToPassableRows(furtherSteps, related)]),
   );
   const unrolled = related.access === undefined ? firstStep : { ...firstStep, access: everyRow };
   unrolledRelations.set(related, unrolled);
   return unrolled;
 }
+
+/** Limits a filter to the rows through which the walk of a relation goes on. */
+export const restrictToPassableRows = (filter: RowFilter, { through }: RelationFilter): RowFilter =>
+  through === undefined ? filter : intersectFilters([through, filter]);
 
 /** Reads are batched only if their filters are the same object. */
 const unrolledRelations = new WeakMap<RelationFilter, RelationFilter>();

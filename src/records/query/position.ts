@@ -64,6 +64,15 @@ export const unknownLogEnd = -1;
 /** The key in `ChangeLogPositions` for the log of the subscribed space itself. */
 export const ownLogName = '';
 
+/** The key in `ChangeLogPositions` for the time of the rules, if these lead into a space with `expires`. No space or shard has this name. */
+export const ruleTimeName = '@';
+
+/** Stores the time of the rules (expiry.ts) like a position, so that it is signed and passed on with the others. */
+export const toRuleTimePosition = (timeMs: number): ChangeLogPosition => ({ number: 0, at: 1000 * timeMs });
+
+/** The inverse of `toRuleTimePosition`. */
+export const toRuleTime = ({ at }: ChangeLogPosition): number => Math.floor(at / 1000);
+
 /** The position before all entries, for a shard whose changes are all new to a subscriber. Compared with `===`, so never copy it. */
 export const logBeginning: ChangeLogPosition = { number: 0, at: 0 };
 

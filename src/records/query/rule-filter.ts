@@ -1,11 +1,12 @@
 import { GraphQLError, GraphQLInt } from 'graphql';
 import { findClaim, type Claims } from '../../base/claims.js';
-import { decideRule, flattenRule, type Permissions, type Rule } from '../model/rule.js';
+import { decideRule, flattenRule, type Permissions, type RelationRule, type Rule } from '../model/rule.js';
 import { findField, findSpace, type Space, type SpaceField } from '../model/space.js';
 import { maxAncestors } from '../model/tree.js';
 import { isNormalizedApartFromCase, parseOperand } from '../model/values.js';
 import { isIntegerType, getFieldType } from '../values/field-types.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
+import { buildUnexpiredFilter, skipsExpiredRows, type RuleTimes } from './expiry.js';
 import {
   intersectFilters,
   uniteFilters,
@@ -19,7 +20,7 @@ import {
 
 /*
  * Turns a row-level access rule of a space into an ordinary filter for one caller, by filling in the permissions and the claims of the
- * caller's token.
+ * caller's token, and the time at which related rows count as expired (expiry.ts).
  */
 
 /**
@@ -38,6 +39,8 @@ interface RuleScope extends CallerCredentials {
   readonly spaces: readonly Space[];
   /** True inside an odd number of `not`. */
   readonly isNegated?: boolean;
+  /** Required if a relation of the rule leads into a space with `expires`. */
+  readonly times?: RuleTimes | undefined;
 }
 
 /**
@@ -57,19 +60,40 @@ export function buildRuleFilter(rule: Rule, space: Space, scope: RuleScope): Row
     return negateFilter(buildRuleFilter(rule.rule, space, { ...scope, isNegated: !isNegated }));
   if (rule.kind === 'condition') return { [rule.field]: { [rule.operator]: rule.operand } };
   if (rule.kind === 'claim') return compareWithClaim(findField(rule.field, space), rule.claim, scope);
-  if (rule.kind === 'relation') {
-    const filter = buildRuleFilter(rule.rule, findSpace(rule.space, scope.spaces), scope);
-    // An overlong walk in a tree never grants access.
-    const limit = { levels: maxAncestors, matches_beyond: isNegated };
-    const related = { ...toRelationFilter(rule, filter), ...(rule.isRecursive && { is_recursive: limit }) };
-    return filter === noRow ? noRow : createCompoundFilter({ $related: [related] });
-  }
+  if (rule.kind === 'relation') return buildRelationFilter(rule, space, scope);
 
   // The rule is an `and` or an `or`.
   const parts = rule.rules.map((part) => buildRuleFilter(part, space, scope));
   if (rule.kind === 'or') return uniteFilters(parts);
   if (parts.includes(noRow)) return noRow;
   return parts.every((part) => part === everyRow) ? everyRow : intersectFilters(parts);
+}
+
+function buildRelationFilter(relation: RelationRule, space: Space, scope: RuleScope): RowFilter {
+  const declared = buildRuleFilter(relation.rule, findSpace(relation.space, scope.spaces), scope);
+  if (declared === noRow) return noRow;
+
+  const existing = buildExistingRowsFilter(relation, space, scope);
+  const filter = existing === everyRow ? declared : intersectFilters([declared, existing]);
+  const related = toRelationFilter(relation, filter);
+  if (!relation.isRecursive) return createCompoundFilter({ $related: [related] });
+
+  // An overlong walk in a tree never grants access.
+  const limit = { levels: maxAncestors, matches_beyond: scope.isNegated ?? false };
+  const walk = { ...related, is_recursive: limit, ...(existing !== everyRow && { through: existing }) };
+  return createCompoundFilter({ $related: [walk] });
+}
+
+/** Returns the filter of the related rows that a relation does not treat as missing. */
+function buildExistingRowsFilter(
+  relation: RelationRule,
+  space: Space,
+  { spaces, times, isNegated = false }: RuleScope,
+): RowFilter {
+  const relatedSpace = findSpace(relation.space, spaces);
+  if (relatedSpace.expires === null || !skipsExpiredRows(relation, space, { isNegated })) return everyRow;
+  if (times === undefined) throw new TypeError(`A rule leads to ${relatedSpace.name}, but has no time`);
+  return buildUnexpiredFilter(relatedSpace, isNegated ? times.denying : times.granting);
 }
 
 const claimsByDeclaration = new WeakMap<readonly Space[], readonly string[]>();

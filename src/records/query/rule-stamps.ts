@@ -149,7 +149,8 @@ function normalizeRelation(relation: RelationRule, space: Space, scope: NormalSc
 
   const reference = findField(relation.by, isList ? relatedSpace : space);
   const link = [scope.names.ofSpace(relatedSpace), scope.names.ofField(reference), isList, isRecursive];
-  return { kind, parts: [...link, condition] };
+  const expiry = relatedSpace.expires === null ? [] : [scope.names.ofField(relatedSpace.expires)];
+  return { kind, parts: [...link, condition, ...expiry] };
 }
 
 function combineForms(kind: 'and' | 'or', forms: readonly NormalForm[]): NormalForm {

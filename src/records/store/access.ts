@@ -25,6 +25,7 @@ import {
 import { parseValueToStore } from '../model/values.js';
 import { listCascadeSpaces } from '../query/cascades.js';
 import type { Viewpoint } from '../query/derived-definitions.js';
+import type { RuleTimes } from '../query/expiry.js';
 import {
   hasConditions,
   intersectFilters,
@@ -57,6 +58,7 @@ import type { StoredValue } from '../values/stored-value.js';
 import { findParent } from './alike-reads.js';
 import { findExpiryRule, listPresetRules } from './implied-rules.js';
 import { FieldMask } from './masks.js';
+import type { RuleClock } from './rule-clock.js';
 
 export interface StoreCaller {
   readonly subject: string;
@@ -79,9 +81,13 @@ export type Bypass = 'all' | readonly Space[];
 export const bypasses = (bypass: Bypass, space: Space): boolean =>
   bypass === 'all' || bypass.some(({ name }) => isNameOfSpace(name, space));
 
-interface AccessOptions {
+export interface AccessOptions {
   readonly spaces: readonly Space[];
   readonly isSelectOnly?: boolean | undefined;
+  /** Set if a rule leads into a space with `expires`. Then only the results of `current` and `at` can build all filters. */
+  readonly ruleClock?: Pick<RuleClock, 'read'> | undefined;
+  /** Takes the place of `ruleClock`, for filters that stay the same as time passes. */
+  readonly times?: RuleTimes | undefined;
 }
 
 /**
@@ -91,6 +97,10 @@ interface AccessOptions {
 export class Access implements Viewpoint {
   readonly spaces: readonly Space[];
   readonly #isSelectOnly: boolean;
+  readonly #ruleClock: AccessOptions['ruleClock'];
+  readonly #times: RuleTimes | undefined;
+  /** The last result of `current`. */
+  #latest: Access | null = null;
   readonly #caller: StoreCaller;
   readonly #bypassed: Bypass;
   readonly #filtersByRulePath = new Map<string, RowFilter>();
@@ -106,11 +116,38 @@ export class Access implements Viewpoint {
   readonly #maskedGroupings = new WeakMap<RowGrouping, RowGrouping>();
 
   /** Presets and authors also apply to bypassed spaces. So do their rules where other spaces inherit them, as these have copies. */
-  constructor({ spaces, isSelectOnly = false }: AccessOptions, caller: StoreCaller, bypassed: Bypass = []) {
-    this.#isSelectOnly = isSelectOnly;
-    this.spaces = spaces;
+  constructor(options: AccessOptions, caller: StoreCaller, bypassed: Bypass = []) {
+    this.spaces = options.spaces;
+    this.#isSelectOnly = options.isSelectOnly ?? false;
+    this.#ruleClock = options.ruleClock;
+    this.#times = options.times;
     this.#caller = caller;
     this.#bypassed = caller.claims === null ? 'all' : bypassed;
+  }
+
+  /** The access at the present time, which it then keeps. The same object during one tick of the clock. */
+  get current(): Access {
+    if (this.#ruleClock === undefined) return this;
+    const time = this.#ruleClock.read();
+    if (this.#latest?.time !== time) this.#latest = this.at({ granting: time, denying: time });
+    return this.#latest;
+  }
+
+  /** Returns the access of the same caller at fixed times. */
+  at(times: RuleTimes): Access {
+    const options = { spaces: this.spaces, isSelectOnly: this.#isSelectOnly, times };
+    return new Access(options, this.#caller, this.#bypassed);
+  }
+
+  /** The time at which related rows count as expired. Undefined unless it is fixed. */
+  get time(): number | undefined {
+    return this.#times?.granting;
+  }
+
+  /** True if the passing of time can alter which rows and fields of a space the caller sees. */
+  dependsOnTime(space: Space): boolean {
+    if (this.#times === undefined) return false;
+    return this.listRuleDependencies(space).some((name) => findSpace(name, this.spaces).expires !== null);
   }
 
   /** The values of all claims that rules use. Callers with equal permissions and equal keys get the same filters. */
@@ -149,7 +186,7 @@ export class Access implements Viewpoint {
   #buildFilter(rule: Rule, space: Space): RowFilter {
     const { permissions, claims } = this.#caller;
     if (claims === null) return everyRow;
-    return buildRuleFilter(rule, space, { permissions, claims, spaces: this.spaces });
+    return buildRuleFilter(rule, space, { permissions, claims, spaces: this.spaces, times: this.#times });
   }
 
   /** Returns the filter of the rows that the caller can see. */

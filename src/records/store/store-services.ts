@@ -2,7 +2,9 @@ import { hash } from 'node:crypto';
 import { memoize } from '../../base/memoize.js';
 import { attachToShards } from '../../shards/shards.js';
 import type { Space } from '../model/space.js';
+import { listExpiringRuleSpaces } from '../query/expiry.js';
 import type { RowReadable } from '../query/read.js';
+import type { AccessOptions } from './access.js';
 import { CursorKeys } from './changes/cursor-keys.js';
 import { ChangeFeed, type LogSource } from './changes/feed.js';
 import { ShardedFeed } from './changes/sharded-feed.js';
@@ -10,6 +12,7 @@ import type { ExternalReader } from './live/live-query.js';
 import { createLiveScope, type LiveScope } from './live/live-scope.js';
 import type { StoreOperation } from './operation.js';
 import { getHomeShardName, Reader, type StoreCluster } from './reader.js';
+import { RuleClock } from './rule-clock.js';
 import { ShardedWrites } from './sharded/sharded-writes.js';
 import type { TextJudge } from './text-judge.js';
 import type { AttachSources } from './watches/followed-space.js';
@@ -24,6 +27,7 @@ export interface StoreServices extends Pick<StoreCluster, 'spaces' | 'clock'> {
   /** Asks a node to compare strings whose collation the gateway cannot reproduce. */
   readonly judge: TextJudge;
   readonly cluster: StoreCluster;
+  readonly accessOptions: AccessOptions;
   readonly writer: Writer;
   readonly sendDryRun: DryRunSender;
   /** Null without sharding. */
@@ -80,7 +84,10 @@ export function createStoreServices(
     );
   };
 
-  const watcher = new Watcher({ reader, clock, attachSources });
+  const expiringSpaces = listExpiringRuleSpaces(spaces);
+  const ruleClock = expiringSpaces.length === 0 ? undefined : new RuleClock(cluster);
+  const expiry = ruleClock && { ruleClock, spaces: expiringSpaces };
+  const watcher = new Watcher({ reader, clock, attachSources, expiry });
 
   return {
     spaces,
@@ -88,6 +95,7 @@ export function createStoreServices(
     reader,
     judge: reader.judge,
     cluster,
+    accessOptions: { spaces, isSelectOnly: cluster.isSelectOnly, ruleClock },
     writer: createWriter(cluster, shardedWrites),
     sendDryRun: createDryRunSender(cluster, shardedWrites),
     shardedWrites,

@@ -13,6 +13,8 @@ import {
   CursorExpiredError,
   encodeChangesCursor,
   requireSinglePosition,
+  ruleTimeName,
+  toRuleTimePosition,
   type ChangeLogPosition,
   type ChangeLogPositions,
   type CursorSeal,
@@ -20,7 +22,7 @@ import {
 } from '../query/position.js';
 import { withOrderFields } from '../query/projection.js';
 import { leaderMode, type ReadMode } from '../query/read-mode.js';
-import { type Read, type ReadKind, type ReadResults } from '../query/read.js';
+import { type Read, type ReadKind, type ReadResults, type SharedMoment } from '../query/read.js';
 import {
   lastProbeMs,
   type ProbeWrite,
@@ -35,6 +37,7 @@ import { followWithRelatedRules } from './changes/dependent-feed.js';
 import { feedTimeoutMs } from './changes/feed.js';
 import { readHistory, type HistoryPage } from './changes/history.js';
 import { toRowChange, type RowChange } from './changes/row-change.js';
+import { RuleTimeline } from './changes/rule-timeline.js';
 import { followWithSleep, type FeedSubscription } from './changes/sleeping-feed.js';
 import { findKeyOwner } from './key-owner.js';
 import { type ExternalRead, LiveQuery, type LiveRequest } from './live/live-query.js';
@@ -66,7 +69,7 @@ export function createStores(
   // All requests with the same token have the same `StoreCaller` object, so its filters are built once.
   const accessByCaller = new WeakMap<StoreCaller, Access>();
   const getAccess = (caller: StoreCaller): Access => {
-    return accessByCaller.getOrInsertComputed(caller, () => new Access(cluster, caller));
+    return accessByCaller.getOrInsertComputed(caller, () => new Access(services.accessOptions, caller));
   };
 
   const needsAccess = cluster.spaces.some(dependsOnClaims);
@@ -83,6 +86,9 @@ const dependsOnClaims = ({ hasRules, ruleMistakes, fields }: Space): boolean =>
   ruleMistakes.length > 0 ||
   fields.some(({ preset, updateClaim }) => preset !== null || updateClaim !== null);
 
+/** The lists of one moment also share the time of their rules. Otherwise an export could lack its later rows without an error. */
+const accessByMoment = new WeakMap<SharedMoment, Access>();
+
 /**
  * Reads, writes and follows rows for one caller during one operation. It is the only way to rows, so row-level
  * rules are applied in one place, and each returned row is a `MaskedRow`, which lacks the values that rules hide.
@@ -95,8 +101,10 @@ export class Store {
   readonly #caller: StoreCaller;
   /** The rules of the caller. Null if the declaration has neither rules nor fields that a claim fills. */
   readonly #access: Access | null;
-  /** The rules with which derived fields are computed. In a declaration without rules, null until a read has such a field. */
-  #viewpoint: Access | null;
+  /** The time of the rules when the store was opened, and so not later than that of any read. */
+  readonly #firstRuleTime: number | undefined;
+  /** Computes derived fields in a declaration without rules. Null until a read has such a field. */
+  #viewpointWithoutRules: Access | null = null;
   readonly #operation: StoreOperation;
 
   constructor(
@@ -108,15 +116,25 @@ export class Store {
     this.#services = services;
     this.#caller = caller;
     this.#access = access;
-    this.#viewpoint = access;
+    this.#firstRuleTime = this.ruleTime;
     this.#operation = operation;
     operation.subject = caller.subject;
   }
 
-  /** A string that is equal for callers that get the same results. */
+  /** The rules of the caller at the present time. A store can live for hours, as that of a task does. */
+  get #currentAccess(): Access | null {
+    return this.#access?.current ?? null;
+  }
+
+  /** The time at which the rules now treat related rows as expired. Undefined if no rule leads into a space with `expires`. */
+  get ruleTime(): number | undefined {
+    return this.#currentAccess?.time;
+  }
+
+  /** A string that is equal for callers that get the same results at the same `ruleTime`. */
   get key(): string {
     const permissions = this.#services.summarizePermissions(this.#caller.permissions);
-    return JSON.stringify([permissions, this.#access?.key]);
+    return JSON.stringify([permissions, this.#currentAccess?.key]);
   }
 
   /** True if the operation has read a large page or row, so that its response can exceed the limit. */
@@ -191,12 +209,12 @@ export class Store {
 
   /** Returns a store that bypasses the rules of all spaces, or of some. Its errors can reach the caller, so they still name no hidden row. */
   withAllRows(bypass: Bypass = 'all'): Store {
-    const access = this.#access;
+    const access = this.#currentAccess;
     if (access === null) return this;
 
     // An error names a row only if the caller has the read permission for its space. So the new store drops that permission
     // for each bypassed space in which a rule hides rows. The remaining rules still see all permissions.
-    const { spaces, cluster } = this.#services;
+    const { spaces, accessOptions } = this.#services;
     const { permissions } = this.#caller;
     const isLimitedByRule = (permission: string) =>
       spaces.some(
@@ -208,18 +226,23 @@ export class Store {
     const hasPermission = (permission: string) => permissions.has(permission) && !isLimitedByRule(permission);
 
     const caller = { ...this.#caller, permissions: { has: hasPermission } };
-    return new Store(this.#services, caller, new Access(cluster, this.#caller, bypass), this.#operation);
+    return new Store(
+      this.#services,
+      caller,
+      new Access(accessOptions, this.#caller, bypass),
+      this.#operation,
+    );
   }
 
   /** Returns the filter of the rows that the caller can see. Throws if the rules of the space are invalid. */
   ruleOf(space: Space): RowFilter {
-    return this.#access?.getReadFilter(space) ?? everyRow;
+    return this.#currentAccess?.getReadFilter(space) ?? everyRow;
   }
 
   /** Returns the stamp of the caller's read rules, and the secret, which belong into each cursor of changes. */
   getCursorSeal(space: Space): CursorSeal {
     return {
-      stamp: this.#access?.getRuleStamp(space) ?? new Map(),
+      stamp: this.#currentAccess?.getRuleStamp(space) ?? new Map(),
       secret: this.#services.cursorKeys.secret,
     };
   }
@@ -227,7 +250,11 @@ export class Store {
   /** Makes the cursor of changes for the positions of a page. Rejects like `CursorKeys.load`. */
   async issueCursor(space: Space, position: ChangeLogPosition | ChangeLogPositions): Promise<string> {
     await this.#services.cursorKeys.load(space);
-    return encodeChangesCursor(space, position, this.getCursorSeal(space));
+    const seal = this.getCursorSeal(space);
+    const time = this.#firstRuleTime;
+    if (time === undefined || 'number' in position || this.#currentAccess?.dependsOnTime(space) !== true)
+      return encodeChangesCursor(space, position, seal);
+    return encodeChangesCursor(space, new Map(position).set(ruleTimeName, toRuleTimePosition(time)), seal);
   }
 
   /**
@@ -264,35 +291,44 @@ export class Store {
 
   /** Returns a read as the nodes get it: with the caller's rules, and with the fields that these need. Throws like `read`. */
   completeRead(requested: Read): Read {
-    if (this.#access === null) return this.#withViewpoint(requested);
-    const read: Read = this.#withViewpoint(this.#access.restrictRead(requested));
+    const access = this.#chooseAccess(requested);
+    if (access === null) return this.#withViewpoint(requested, null);
+    const read: Read = this.#withViewpoint(access.restrictRead(requested), access);
     if (read.kind === 'count' || read.kind === 'groups' || !this.hasFieldRules(read.space)) return read;
 
     // A masked field of the order spares `reveal` its reads.
     const withOrder = read.kind === 'page' && read.viewpoint ? withOrderFields(read) : read;
-    return this.#getFieldMask(read.space).withRuleFields(withOrder);
+    return access.getFieldMask(read.space).withRuleFields(withOrder);
   }
 
-  #withViewpoint(read: Read): Read {
+  #chooseAccess({ sharedMoment }: Read): Access | null {
+    const access = this.#currentAccess;
+    if (sharedMoment === undefined || access?.time === undefined) return access;
+    return accessByMoment.getOrInsert(sharedMoment, access);
+  }
+
+  #withViewpoint(read: Read, access: Access | null): Read {
     if (!hasDerivedFields(read, this.#services.spaces)) return read;
-    return Object.assign({}, read, { viewpoint: this.#getViewpoint() });
+    return Object.assign({}, read, { viewpoint: access ?? this.#getViewpointWithoutRules() });
   }
 
-  #getViewpoint(): Viewpoint {
-    this.#viewpoint ??= new Access(this.#services.cluster, this.#caller);
-    return this.#viewpoint;
+  #getViewpointWithoutRules(): Viewpoint {
+    this.#viewpointWithoutRules ??= new Access(this.#services.accessOptions, this.#caller);
+    return this.#viewpointWithoutRules;
   }
 
   /** Returns how the nodes compute the derived and masked ones of these fields for this caller. */
   defineDerived(space: Space, fields: readonly SpaceField[]): readonly DerivedDefinition[] {
-    const definitions = new DerivedDefinitions(this.#getViewpoint());
+    const definitions = new DerivedDefinitions(this.#currentAccess ?? this.#getViewpointWithoutRules());
     for (const field of fields) definitions.add(space, field);
     return definitions.list;
   }
 
   /** Returns the order that a read of this caller must have, and by which its cursors are made. Throws like `Access.maskOrder`. */
   maskOrder(space: Space, order: Order): Order {
-    return space.hasRules && this.#access !== null ? this.#access.maskOrder(space, order) : order;
+    return space.hasRules && this.#currentAccess !== null
+      ? this.#currentAccess.maskOrder(space, order)
+      : order;
   }
 
   #readUnmasked<Kind extends ReadKind>(
@@ -306,7 +342,7 @@ export class Store {
 
   /** True if a rule can hide a field of the space from the caller. */
   hasFieldRules(space: Space): boolean {
-    return space.hasRules && this.#access !== null && this.#getFieldMask(space).rules.size > 0;
+    return space.hasRules && this.#currentAccess !== null && this.#getFieldMask(space).rules.size > 0;
   }
 
   /**
@@ -355,7 +391,7 @@ export class Store {
   }
 
   #getFieldMask(space: Space): FieldMask {
-    return this.#access?.getFieldMask(space) ?? new FieldMask(space, null);
+    return this.#currentAccess?.getFieldMask(space) ?? new FieldMask(space, null);
   }
 
   /**
@@ -363,7 +399,7 @@ export class Store {
    * @throws BadInputError
    */
   presetOf(field: SpaceField): StoredValue {
-    return this.#access?.getPreset(field, field.graphqlName) ?? null;
+    return this.#currentAccess?.getPreset(field, field.graphqlName) ?? null;
   }
 
   /** Returns the values of all presets of these spaces, by their claims. Throws like `presetOf`. */
@@ -376,12 +412,12 @@ export class Store {
 
   /** Lists the filters of all row-level rules that can apply to a step. */
   listRulesOfStep(step: WriteStep): readonly RowFilter[] {
-    return this.#access?.listStepFilters(step) ?? [];
+    return this.#currentAccess?.listStepFilters(step) ?? [];
   }
 
   /** Returns the filter of the rows in which a rule matches for the caller. */
   toRuleFilter(space: Space, rule: Rule): RowFilter {
-    return this.#access?.toRuleFilter(space, rule) ?? everyRow;
+    return this.#currentAccess?.toRuleFilter(space, rule) ?? everyRow;
   }
 
   /** True if a row, which need not be stored, matches a rule. Returns a promise only if a node must be asked. */
@@ -398,7 +434,7 @@ export class Store {
   write(requested: Write, idempotencyKey: string, operation: string): Promise<CommittedWrite> {
     const { subject, permissions, skipsTasks } = this.#caller;
     const { writer, spaces } = this.#services;
-    const write = this.#access?.restrictWrite(requested) ?? requested;
+    const write = this.#currentAccess?.restrictWrite(requested) ?? requested;
     const { subject: repeatableBy, issuer } = findKeyOwner(this.#caller, write);
     const sent = issuer === undefined ? write : Object.assign({ issuer }, write);
 
@@ -410,7 +446,7 @@ export class Store {
     };
     const attempt = { idempotencyKey, repeatableBy, permissions, author };
     const writing = writer(sent, attempt, this.#operation);
-    return this.#access === null ? writing : writing.then((written) => this.#maskWritten(written));
+    return this.#currentAccess === null ? writing : writing.then((written) => this.#maskWritten(written));
   }
 
   /** For a mutation that gives up: resolves to the outcome of an earlier attempt, or to null if no reachable leader returns one. */
@@ -464,10 +500,11 @@ export class Store {
     );
     const view = new CallerView(space, filter, {
       permissions: this.#caller.permissions,
-      access: this.#access,
+      access: this.#currentAccess,
     });
     // Evaluates the filter and the rules on a changed row before it becomes an event.
-    const prepare = view.createPreparer(scope);
+    const timeline = this.#createRuleTimeline(space);
+    const prepare = view.createPreparer(scope, () => timeline?.latest.rules ?? view.rules);
     const onProgress = (getPosition: () => ChangeLogPosition | ChangeLogPositions) =>
       progress?.notePosition(() =>
         encodeChangesCursor(space, getPosition(), { stamp: view.ruleStamp, secret: cursorKeys.secret }),
@@ -489,13 +526,25 @@ export class Store {
     };
 
     // If rules read other spaces, a change in those spaces can also show or hide rows.
-    const dependencies = this.#access?.listRuleDependencies(space) ?? [];
+    const dependencies = this.#currentAccess?.listRuleDependencies(space) ?? [];
     if (dependencies.length > 0 && prepare !== undefined) {
       const applyRules = (row: Row, rules: readonly RowFilter[]) => view.applyRules(row, rules, scope);
       const { rules } = view;
       return followWithRelatedRules(
         feed,
-        { space, filter, rules, dependencies, after, prepare, applyRules, toEvent, onProgress, createAlarm },
+        {
+          space,
+          filter,
+          rules,
+          timeline,
+          dependencies,
+          after,
+          prepare,
+          applyRules,
+          toEvent,
+          onProgress,
+          createAlarm,
+        },
         scope,
       );
     }
@@ -509,12 +558,20 @@ export class Store {
     return followWithSleep({ subscribe, after, toEvent, onProgress, createAlarm });
   }
 
+  /** Returns null if the passing of time cannot alter what the caller sees of a space. */
+  #createRuleTimeline(space: Space): RuleTimeline | null {
+    const access = this.#currentAccess;
+    const { ruleClock } = this.#services.accessOptions;
+    if (ruleClock === undefined || access?.dependsOnTime(space) !== true) return null;
+    return new RuleTimeline(space, { access, ruleClock });
+  }
+
   /** Reads past changes. The rules are evaluated on each version of a row. Rejects like `readHistory`. */
   history(space: Space, read: HistoryRead): Promise<HistoryPage> {
     const operation = this.#operation;
     const view = new CallerView(space, everyRow, {
       permissions: this.#caller.permissions,
-      access: this.#access,
+      access: this.#currentAccess,
     });
     const scope = this.#createRuleScope(() => operation, leaderMode);
     return readHistory(this.#services.cluster, read, { view, scope, operation });
@@ -541,7 +598,9 @@ export class Store {
       ...request,
       observer: this.#operation.observer,
       execute: (reader, deadlineAt, readExternal) => {
-        const store = new Store({ ...services, reader, readExternal }, caller, access, { deadlineAt });
+        // All reads of a run have the same time.
+        const accessOfRun = access?.current ?? null;
+        const store = new Store({ ...services, reader, readExternal }, caller, accessOfRun, { deadlineAt });
         return execute(store, deadlineAt);
       },
     });

@@ -68,8 +68,6 @@ export class RowSource {
   readonly space: Space;
   readonly args: Input;
   readonly derived: readonly SpaceField[];
-  /** The read from which filter checks are made. Null if commits need none. */
-  readonly plannedCheck: Read | null;
   /** The stored fields of a row that decide whether it matches. */
   readonly testedFields: readonly SpaceField[];
   readonly laterRows: LaterRows;
@@ -78,6 +76,8 @@ export class RowSource {
   readonly #filter: RowFilter;
   /** Only completes reads, so its deadline does not matter. */
   readonly #ruleStore: Store;
+  /** The last result of `plannedCheck`, and the time of its rules. */
+  #plan: { readonly check: Read | null; readonly ruleTime: number | undefined };
   #pageRows = maxPageRows;
   /** True if matching rows are so rare that a page can exceed the limit of examined rows. */
   #needsWindows = false;
@@ -97,14 +97,28 @@ export class RowSource {
     this.#context = context;
     this.#ruleStore = this.#openStore();
     this.#filter = parsePassedFilter(space, given, context.spaces);
-    const { kind, spaces } = context;
-    const completeRead = (read: Read) => this.#addRules(read);
-    this.plannedCheck = planFilterChecks(this.#filter, { kind, space, spaces, completeRead });
+    this.#plan = this.#planCheck();
     const hasDerived = hasDerivedFields(
       { kind: 'count', space, filter: this.#filter, mode: leaderMode },
       context.spaces,
     );
     this.testedFields = hasDerived ? space.fields : listNeededFields(space, this.#filter);
+  }
+
+  /** The read from which filter checks are made, with the rules of the present time. Null if commits need none. */
+  get plannedCheck(): Read | null {
+    if (this.#plan.ruleTime !== this.#ruleStore.ruleTime) this.#plan = this.#planCheck();
+    return this.#plan.check;
+  }
+
+  #planCheck(): { readonly check: Read | null; readonly ruleTime: number | undefined } {
+    const { kind, spaces } = this.#context;
+    const { ruleTime } = this.#ruleStore;
+    const completeRead = (read: Read) => this.#addRules(read);
+    return {
+      check: planFilterChecks(this.#filter, { kind, space: this.space, spaces, completeRead }),
+      ruleTime,
+    };
   }
 
   /** Adds the rule and the derived fields to a read that passes no store, such as the read by which a commit verifies a row. */

@@ -208,6 +208,7 @@ local function status(request)
         -- Seconds. Deadlines are measured by the monotonic clock; the gateway compares the wall clock with its own.
         monotonic_time = clock.monotonic(),
         wall_time = clock.time(),
+        trusted_time = trusted_clock.now(),
         memory = capacity.memory(),
         disk = capacity.disk(),
         archive = archive(),

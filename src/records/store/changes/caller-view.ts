@@ -17,6 +17,15 @@ export type ChangeKind = 'ADDED' | 'UPDATED' | 'REMOVED';
  */
 export type ChangeVariant = ChangeKind | 'GONE';
 
+/** The rule for whole rows, followed by the rules for single fields. */
+export type ReadRules = readonly [RowFilter, ...RowFilter[]];
+
+/** Throws if `Access` cannot build the caller's rules. */
+export function listReadRules(space: Space, access: Access | null): ReadRules {
+  if (access === null) return [everyRow];
+  return [access.getReadFilter(space), ...access.getFieldMask(space).rules.values()];
+}
+
 interface Viewer {
   readonly permissions: Permissions;
   /** The caller's row-level rules. Null if the declaration has no rules. */
@@ -30,8 +39,9 @@ interface Viewer {
  */
 export class CallerView {
   readonly space: Space;
-  /** The rule for whole rows, followed by the rules for single fields. */
-  readonly rules: readonly [RowFilter, ...RowFilter[]];
+  readonly rules: ReadRules;
+  /** See `Access.time`. */
+  readonly ruleTime: number | undefined;
   readonly hasRules: boolean;
   readonly ruleStamp: RuleStamp;
   /** Equal for equal stamps. */
@@ -47,9 +57,9 @@ export class CallerView {
   /** Throws if `Access` cannot build the caller's rules. */
   constructor(space: Space, filter: RowFilter, { permissions, access }: Viewer) {
     const fieldRules = access?.getFieldMask(space).rules ?? new Map<SpaceField, RowFilter>();
-    const rowRule = access?.getReadFilter(space) ?? everyRow;
     this.space = space;
-    this.rules = [rowRule, ...fieldRules.values()];
+    this.rules = listReadRules(space, access);
+    this.ruleTime = access?.time;
     this.hasRules = this.rules.some((rule) => rule !== everyRow);
     this.ruleStamp = access?.getRuleStamp(space) ?? new Map();
     this.ruleStampKey = JSON.stringify([...this.ruleStamp]);
@@ -62,14 +72,14 @@ export class CallerView {
 
   /**
    * Creates the function that must be awaited for each row before `classify`. That function evaluates the filter and the rules,
-   * against the current related rows. Returns undefined if rows need no preparation.
+   * against the current related rows. `getRules` returns the rules for the present time. Returns undefined if rows need no preparation.
    */
-  createPreparer(scope: RowTestScope): PrepareRow | undefined {
+  createPreparer(scope: RowTestScope, getRules: () => ReadRules): PrepareRow | undefined {
     const { prepare } = this.#matcher;
     if (!this.hasRules) return prepare;
     return async (row, testText) => {
       await prepare?.(row, testText);
-      await this.applyRules(row, this.rules, scope);
+      await this.applyRules(row, getRules(), scope);
     };
   }
 

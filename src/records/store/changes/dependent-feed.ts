@@ -7,6 +7,9 @@ import {
   CursorExpiredError,
   DeclarationReplacedError,
   ownLogName,
+  ruleTimeName,
+  toRuleTime,
+  toRuleTimePosition,
   type ChangeLogPosition,
   type ChangeLogPositions,
 } from '../../query/position.js';
@@ -22,6 +25,7 @@ import { VisibilityCheck, type SubscribedRows } from './visibility-check.js';
  * The rules are evaluated against the related rows as they are now. That is correct only while no related change alters what the
  * subscriber sees, so a `VisibilityCheck` verifies this before each batch, or ends the subscription with CURSOR_EXPIRED.
  * The cursor has a position in the change log of each of these spaces, so that the check also covers the time without a connection.
+ * If a related row can expire, the cursor also has the time of the rules.
  * Between changes that can concern it, the subscriber sleeps (watches/alarm.ts).
  */
 
@@ -69,10 +73,10 @@ export function followWithRelatedRules<T>(
 
 /**
  * Returns the positions in the client's cursor, or an empty map if there is no cursor.
- * @throws CursorExpiredError if the cursor lacks a log, because it was made under other rules
+ * @throws CursorExpiredError if the cursor lacks a log or the time, because it was made under other rules
  */
 function parseStartPositions(
-  { after, dependencies }: DependentSubscription<unknown>,
+  { after, dependencies, timeline }: DependentSubscription<unknown>,
   spaces: readonly Space[],
 ): Map<string, ChangeLogPosition> {
   const positions = new Map<string, ChangeLogPosition>();
@@ -84,7 +88,8 @@ function parseStartPositions(
   for (const [name, position] of after) positions.set(toPresentSpaceName(name, spaces), position);
 
   const hasAllLogs = [ownLogName, ...dependencies].every((name) => positions.has(name));
-  if (!hasAllLogs) throw new CursorExpiredError();
+  const lacksTime = timeline !== null && !positions.has(ruleTimeName);
+  if (!hasAllLogs || lacksTime) throw new CursorExpiredError();
   return positions;
 }
 
@@ -106,7 +111,11 @@ class DependentSubscriber<T> {
     this.#subscription = subscription;
     this.#cursor = parseStartPositions(subscription, scope.spaces);
 
-    const { space, dependencies, prepare } = subscription;
+    const { space, dependencies, prepare, timeline } = subscription;
+    const timePosition = this.#cursor.get(ruleTimeName);
+    if (timePosition !== undefined) timeline?.resumeAt(toRuleTime(timePosition));
+    this.#storeRuleTime();
+
     const onArrival = () => this.#wake();
     this.#subscribedLog = new BufferedLog(feed, space, { onArrival, prepare });
     this.#relatedLogs = dependencies.map(
@@ -144,6 +153,7 @@ class DependentSubscriber<T> {
         // The check can read further entries into the buffer. They wait for the next batch.
         const batchSize = this.#subscribedLog.entries.length;
         await this.#visibility.checkRelatedChanges();
+        this.#watchExpiries();
         const batch = this.#subscribedLog.take(batchSize);
         this.#advanceRelatedPositions();
 
@@ -169,6 +179,16 @@ class DependentSubscriber<T> {
     for (const log of this.#allLogs) log.close();
     this.#alarm.close();
     this.#wake();
+  }
+
+  #watchExpiries(): void {
+    const { timeline } = this.#subscription;
+    if (timeline !== null) this.#alarm.watchExpiriesAfter(timeline.latest.time);
+  }
+
+  #storeRuleTime(): void {
+    const { timeline } = this.#subscription;
+    if (timeline !== null) this.#cursor.set(ruleTimeName, toRuleTimePosition(timeline.verified.time));
   }
 
   get #hasWork(): boolean {
@@ -262,5 +282,7 @@ class DependentSubscriber<T> {
 
     this.#visibility.forgetRemovedParents();
     for (const log of this.#relatedLogs) this.#cursor.set(log.space.name, log.position);
+    this.#subscription.timeline?.markVerified();
+    this.#storeRuleTime();
   }
 }

@@ -1,9 +1,11 @@
 import type { Row } from '../../model/row.js';
 import { findSpace, type Space } from '../../model/space.js';
 import type { AuthoredLogEntry } from '../../protocol/changes.js';
+import { buildUnexpiredFilter } from '../../query/expiry.js';
 import {
   getJoinFields,
   everyRow,
+  intersectFilters,
   negateFilter,
   unrollRelation,
   type RelationFilter,
@@ -104,7 +106,14 @@ export class PastRules {
     // Inside `not`, a missing referenced row would grant access. But that row can have matched before it was removed, and the log
     // cannot tell, because an operator can erase rows from it. So the referenced row must exist, and fail the filter.
     const firstStep = unrollRelation(related);
-    return hasMatchingRow({ ...firstStep, filter: negateFilter(firstStep.filter) });
+    const failing = negateFilter(firstStep.filter);
+    const relatedSpace = findSpace(related.space, this.#scope.spaces);
+    const { ruleTime } = this.#view;
+    if (ruleTime === undefined || relatedSpace.expires === null)
+      return hasMatchingRow({ ...firstStep, filter: failing });
+
+    const unexpired = buildUnexpiredFilter(relatedSpace, ruleTime);
+    return hasMatchingRow({ ...firstStep, filter: intersectFilters([failing, unexpired]) });
   }
 
   /** Reads the log of each referenced space back to the oldest version that depends on one of its ids. */

@@ -7,6 +7,7 @@ import {
   getJoinFields,
   intersectFilters,
   negateFilter,
+  restrictToPassableRows,
   uniteFilters,
   unrollRelation,
   type RelationFilter,
@@ -102,7 +103,7 @@ async function findExceptions(
 ): Promise<Exceptions> {
   const { space, isUnchanged } = changes;
   const [, far] = getJoinFields(space, related, space);
-  const leadsToMatch = uniteFilters([related.filter, restOfWalk]);
+  const leadsToMatch = uniteFilters([related.filter, restrictToPassableRows(restOfWalk, related)]);
   const viaChangedRow = await findMatchingJoinValues(
     changes,
     { filter: leadsToMatch, joinField: far },

@@ -5,6 +5,8 @@ import {
   intersectFilters,
   uniteFilters,
   createCompoundFilter,
+  createRowMatcher,
+  everyRow,
   getJoinFields,
   noRow,
   negateFilter,
@@ -70,8 +72,7 @@ export function canAffectFilter(
     const affectsNestedRelation = canAffectFilter(relatedSpace, related.filter, change, spaces);
     if (affectsNestedRelation) return true;
     if (relatedSpace.name !== change.space.name) return false;
-    if (related.is_recursive !== undefined && canAlterPaths(change, findField(related.by, relatedSpace)))
-      return true;
+    if (related.is_recursive !== undefined && canAlterPaths(change, related)) return true;
 
     const testedFields = [relatedField, ...listNeededFields(relatedSpace, related.filter)];
     const readTestedValues = (row: Row | null) =>
@@ -84,10 +85,20 @@ export function canAffectFilter(
 }
 
 /** True if a change can connect or separate other rows of a tree. */
-function canAlterPaths({ space, previous, row }: RelatedChange, reference: SpaceField): boolean {
+function canAlterPaths(
+  { space, previous, row }: RelatedChange,
+  { by, through = everyRow }: RelationFilter,
+): boolean {
   // A new row is a leaf, unless another program has stored its children first.
   if (previous === null) return space.isExisting;
-  return row === null || readJoinValue(previous, reference) !== readJoinValue(row, reference);
+  if (row === null) return true;
+
+  const reference = findField(by, space);
+  const isPassable = createRowMatcher(space, through);
+  return (
+    readJoinValue(previous, reference) !== readJoinValue(row, reference) ||
+    isPassable(previous) !== isPassable(row)
+  );
 }
 
 /**

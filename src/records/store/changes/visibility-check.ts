@@ -13,10 +13,12 @@ import { createFirstRowsRead } from '../../query/read.js';
 import { maxListLength } from '../../values/filter-operators.js';
 import { testRow, type RowTestScope } from '../row-tests.js';
 import type { BufferedLog } from './buffered-log.js';
+import type { ReadRules } from './caller-view.js';
 import { listChangesSinceEachTransaction, type CountedVersions, type RelatedChange } from './changed-rows.js';
 import type { ChangeFeed } from './feed.js';
 import { canAffectFilter, findParentSpaces, rewindFilter, type RewoundFilter } from './rewind.js';
 import { listRowVersions } from './row-versions.js';
+import type { RuleTimeline } from './rule-timeline.js';
 
 /*
  * Row-level rules can depend on other spaces: "a task is visible if its project is public". If a project becomes private, its tasks
@@ -27,14 +29,18 @@ import { listRowVersions } from './row-versions.js';
  * removing a parent does not end the subscription, unless other related rows have changed too. A new parent has no children yet. The
  * children of a removed parent were removed or updated first, so their own log entries tell the subscriber. The rules are evaluated
  * on these entries as if the parent still existed.
+ *
+ * A related row can also expire without any change. Changes are then checked under the rules at the time of the cursor, and the current
+ * rows are compared under the rules at that time and now (rule-timeline.ts).
  */
 
 /** The rows that a subscriber sees. */
 export interface SubscribedRows {
   readonly space: Space;
   readonly filter: RowFilter;
-  /** The rule for whole rows, followed by the rules for single fields. */
-  readonly rules: readonly [RowFilter, ...RowFilter[]];
+  readonly rules: ReadRules;
+  /** Set if a related row can expire. Its rules then take the place of `rules`. */
+  readonly timeline: RuleTimeline | null;
   /** Decides again what the subscriber sees of a row, with the given filters in place of `rules`. */
   readonly applyRules: (row: Row, rules: readonly RowFilter[]) => Promise<void>;
 }
@@ -82,6 +88,11 @@ export class VisibilityCheck {
     this.#parentSpaceNames = findParentSpaces(subscription.space, subscription.rules, sources.scope.spaces);
   }
 
+  get #rules(): ReadRules {
+    const { timeline, rules } = this.#subscription;
+    return timeline?.verified.rules ?? rules;
+  }
+
   /** True if an entry of the subscribed log after this number can belong to the child of a removed parent. */
   needsRemovedParentsAfter(entryNumber: number): boolean {
     return entryNumber < this.#removedParents.lastChildNumber;
@@ -96,23 +107,65 @@ export class VisibilityCheck {
     // Each pass of the loop reads the current rows, so a change during the pass can conceal the effect of the changes that it checks.
     // The next pass therefore checks all changes together. The loop ends only when nothing new has arrived.
     const changes: RelatedChange[] = [];
+    const { timeline } = this.#subscription;
+    timeline?.advance();
+    let isFirstPass = true;
     for (;;) {
       const { relevantRemovals } = this.#removedParents;
       const removalCountBefore = relevantRemovals.length;
       // This also appends to `relevantRemovals`.
       const newChanges = await this.#consumeRelatedLogs();
       const hasNewRemovals = relevantRemovals.length > removalCountBefore;
-      if (newChanges.length === 0 && !hasNewRemovals) return;
+      const hasNewChanges = newChanges.length > 0 || hasNewRemovals;
+      const mustCheckExpiry = timeline?.hasUnverifiedPeriod === true && (isFirstPass || hasNewChanges);
+      if (!hasNewChanges && !mustCheckExpiry) return;
 
       changes.push(...newChanges);
-      if (changes.length === 0) {
-        await this.#reapplyRulesWithRemovedParents();
-      } else {
-        // One rule can test both a removed parent and another changed row. Its former result is known only if both changes are
-        // undone, so here the removals of parents are checked like all other changes.
-        await this.#assertNoEffect([...changes, ...relevantRemovals]);
-      }
+      if (hasNewChanges) await this.#checkChanges(changes);
+      if (mustCheckExpiry) await this.#assertNoEffectOfExpiry(timeline);
+      isFirstPass = false;
     }
+  }
+
+  #checkChanges(changes: readonly RelatedChange[]): Promise<void> {
+    if (changes.length === 0) return this.#reapplyRulesWithRemovedParents();
+    // One rule can test both a removed parent and another changed row. Its former result is known only if both changes are
+    // undone, so here the removals of parents are checked like all other changes.
+    return this.#assertNoEffect([...changes, ...this.#removedParents.relevantRemovals]);
+  }
+
+  /** Rejects with CursorExpiredError if a related row has expired since the time of the cursor, and that can have shown or hidden a row. */
+  async #assertNoEffectOfExpiry(timeline: RuleTimeline): Promise<void> {
+    const linkedRows = await timeline.findLinkedRows(this.#sources.scope);
+    if (linkedRows.some((linked) => linked !== noRow)) {
+      const differences = timeline.listDifferences().map((difference, index) => {
+        const linked = linkedRows[index] ?? noRow;
+        return linked === noRow ? noRow : intersectFilters([linked, difference]);
+      });
+      if (await this.#hasRowWithDifference(differences)) throw new CursorExpiredError();
+    }
+    if (await this.#hasChildOfExpiredParent(timeline)) throw new CursorExpiredError();
+  }
+
+  /**
+   * A parent can have expired long before its removal, and the changes of its children since then must not be sent. Their removals may,
+   * because these reveal only an id that the subscriber has.
+   */
+  async #hasChildOfExpiredParent(timeline: RuleTimeline): Promise<boolean> {
+    const { relevantRemovals } = this.#removedParents;
+    if (relevantRemovals.length === 0) return false;
+    const { scope, subscribedLog } = this.#sources;
+    const writtenRows = subscribedLog.entries.flatMap(({ row }) => row ?? []);
+    if (writtenRows.length === 0) return false;
+
+    const { before } = await this.#rewind(
+      uniteFilters(timeline.listDifferences()),
+      relevantRemovals,
+      'original',
+    );
+    const { space } = this.#subscription;
+    const results = await Promise.all(writtenRows.map(async (row) => testRow(space, before, row, scope)));
+    return results.includes(true);
   }
 
   /** Returns the new related changes that can affect the rules. Additions and removals of parents are tracked instead of returned. */
@@ -150,8 +203,8 @@ export class VisibilityCheck {
   }
 
   #canAffectRules(change: RelatedChange): boolean {
-    const { space, rules } = this.#subscription;
-    return rules.some((rule) => canAffectFilter(space, rule, change, this.#sources.scope.spaces));
+    const { space } = this.#subscription;
+    return this.#rules.some((rule) => canAffectFilter(space, rule, change, this.#sources.scope.spaces));
   }
 
   /** Returns a key for the parent that a change adds or removes, or null for any other change. */
@@ -182,7 +235,7 @@ export class VisibilityCheck {
 
   /** Evaluates the rules on all unsent rows again, as if the removed parents still existed. */
   async #reapplyRulesWithRemovedParents(): Promise<void> {
-    const { rules, applyRules } = this.#subscription;
+    const { applyRules } = this.#subscription;
     const changes = this.#removedParents.relevantRemovals;
     assertFitsInFilter(changes);
 
@@ -190,7 +243,9 @@ export class VisibilityCheck {
     if (!isAtEnd) throw new CursorExpiredError();
     if (changes.length === 0) return;
 
-    const rewoundRules = await Promise.all(rules.map((rule) => this.#rewind(rule, changes, 'original')));
+    const rewoundRules = await Promise.all(
+      this.#rules.map((rule) => this.#rewind(rule, changes, 'original')),
+    );
     const rulesBeforeRemovals = rewoundRules.map(({ before }) => before);
     await Promise.all(this.#listUnsentRows().map((row) => applyRules(row, rulesBeforeRemovals)));
   }
@@ -216,11 +271,15 @@ export class VisibilityCheck {
 
   /** Resolves to true if the filter that `findDifference` builds for one of the rules matches a row of the subscriber. */
   async #hasAffectedRow(findDifference: (rule: RowFilter) => Promise<RowFilter>): Promise<boolean> {
-    const { space, filter, rules } = this.#subscription;
+    return this.#hasRowWithDifference(await Promise.all(this.#rules.map(findDifference)));
+  }
+
+  /** `differences` has one filter for each rule. */
+  async #hasRowWithDifference(differences: readonly RowFilter[]): Promise<boolean> {
+    const { space, filter } = this.#subscription;
     const { scope, subscribedLog } = this.#sources;
 
-    const [rowRule] = rules;
-    const differences = await Promise.all(rules.map(findDifference));
+    const [rowRule] = this.#rules;
     if (differences.every((difference) => difference === noRow)) return false;
     const relevantDifferences = differences.map((difference, index) => {
       // The rule of a field matters only in visible rows.

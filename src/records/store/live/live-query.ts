@@ -35,6 +35,9 @@ import { WatchedRead } from './watched-read.js';
  * - The run is torn: its reads may have seen different states of the data (snapshot-check.ts). After `tornLimits`, the result is
  *   published anyway.
  *
+ * If a rule leads into a space with `expires`, each run has its own time of the rules (query/expiry.ts). A row that expires later is an
+ * impact too. The reads with such a rule differ from those of the previous run, and so reuse no result.
+ *
  * A result with a failure is published, and the idle query then runs again after a delay: the cause can end without any change of the
  * rows, and the run can have stopped before the reads that would watch these rows.
  */
@@ -197,6 +200,10 @@ export class LiveQuery<T> implements SpaceListener {
   }
 
   readonly #receive = (watched: WatchedRead, impact: Impact): void => {
+    if (impact.change.isExpiry === true) {
+      if (watched.findEffect(impact).lookups.length > 0) this.#readAllSoon();
+      return;
+    }
     this.#check?.record(watched, impact);
     this.#applyImpact(watched, impact);
   };
@@ -275,8 +282,10 @@ export class LiveQuery<T> implements SpaceListener {
     try {
       await this.#offerResults(run, check);
       const readExternal: ExternalReader = (external) => this.#readExternal(run, external);
+      const ruleTime = watcher.readRuleTime();
       const result = await this.#request.execute(run, deadlineAt, readExternal);
       const outcome = await this.#completeRun(result, run, check);
+      if (ruleTime !== undefined) watcher.reportExpiriesAfter(ruleTime, this.#watches.followedSpaces);
       if (outcome !== null)
         observer?.reportLiveRun?.({ outcome, cause, durationMs: clock.now() - startedAt });
     } finally {

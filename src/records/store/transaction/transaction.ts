@@ -159,7 +159,7 @@ export class StoreTransaction {
 
   /** Throws like `WriteSize`. Throws like `Access.restrictWrite` if the code sees its own writes; otherwise the commit does. */
   addStep(step: WriteStep): void {
-    if (this.#options.readsOwnWrites) this.#scope.access?.checkStep(step);
+    if (this.#options.readsOwnWrites) this.#scope.access?.current.checkStep(step);
     this.#size.addStep(step);
     this.#dryRuns.newIds.addStep(step);
   }
@@ -441,7 +441,7 @@ export class StoreTransaction {
     return findUpsertedRow(step, index, {
       pending: this.#pending,
       newIds: this.#dryRuns.newIds,
-      getRule: (space) => (space.hasRules ? this.#scope.access?.getReadFilter(space) : undefined),
+      getRule: (space) => (space.hasRules ? this.#scope.access?.current.getReadFilter(space) : undefined),
       readAfter: (read, stepCount) => this.#readAfter(read, stepCount),
       resolveId: (earlier) => this.resolveId(earlier),
       requireResult: (seen) => {
@@ -483,6 +483,6 @@ export class StoreTransaction {
       ...(hasAllSteps && { onRefusal }),
       bucket: services.shardedWrites?.chooseBucket(this.#placement),
     };
-    return services.sendDryRun(access?.restrictWrite(write) ?? write, permissions, operation);
+    return services.sendDryRun(access?.current.restrictWrite(write) ?? write, permissions, operation);
   }
 }

@@ -83,6 +83,11 @@ export class Alarm implements SpaceListener, ImpactReceiver {
     if (this.hasRung) this.#state = 'set';
   }
 
+  /** Lets the alarm also ring for the related rows that expire after a time of the rules. */
+  watchExpiriesAfter(time: number): void {
+    if (this.#state !== 'closed') this.#options.watcher.reportExpiriesAfter(time, this.#followedSpaces);
+  }
+
   /** Resolves when the alarm rings or is closed. Rejects if a log cannot be read. The alarm must be set. */
   sleep(sleeper: Sleeper): Promise<void> {
     return new Promise((resolve, reject) => {

@@ -25,6 +25,8 @@ export interface Change extends Arrival {
   readonly rows: readonly Row[];
   /** The indexes of the fields that an update has changed. Null if the row was added or removed. */
   readonly changedFields: readonly number[] | null;
+  /** Set if the row has only expired. Such a change looks like a removal, but is in no log, and not in the journal. */
+  readonly isExpiry?: true;
 }
 
 /** Keeps the changes from `offset` on in the journal until it is released. */

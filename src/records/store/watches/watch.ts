@@ -74,7 +74,12 @@ function watchRelations(
 
     // A walk in a tree also passes through rows that do not match. They matter if the rest of the walk finds a match.
     const passedRows = { ...relatedRows, filter: createCompoundFilter({ $related: [related] }) };
-    return [...watches, watchFields(passedRows, [forwards.from, forwards.to], spaces)];
+    const walkFields = [
+      forwards.from,
+      forwards.to,
+      ...listNeededFields(forwards.space, related.through ?? everyRow),
+    ];
+    return [...watches, watchFields(passedRows, walkFields, spaces)];
   });
 }
 

@@ -1,8 +1,12 @@
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../../../base/clock.js';
-import type { Space } from '../../model/space.js';
-import type { ChangeLogPositions } from '../../query/position.js';
+import type { Row } from '../../model/row.js';
+import type { Space, SpaceField } from '../../model/space.js';
+import { lostPosition, type ChangeLogPositions } from '../../query/position.js';
+import { probeSubject } from '../batches/fair-queue.js';
 import type { Reader } from '../reader.js';
+import type { RuleClock } from '../rule-clock.js';
+import { ExpiryPoll } from './expiries.js';
 import { FollowedSpace, type AttachSources, type SpaceListener } from './followed-space.js';
 import { Journal, type Arrival, type Change, type Hold } from './journal.js';
 import { Probes } from './probes.js';
@@ -16,6 +20,8 @@ import type { Watch } from './watch.js';
  * 2. Each change enters the `Journal`.
  * 3. The `Router` tests the change against the watches (watch.ts). For conditions on related rows it asks `Probes`.
  * 4. The receivers of the matching watches get an `Impact`. Then the change has been routed.
+ *
+ * For a rule, an expired row is missing. An `ExpiryPoll` finds such rows, and they are routed like removals.
  */
 
 export interface WatcherEnvironment {
@@ -23,6 +29,9 @@ export interface WatcherEnvironment {
   readonly clock: Clock;
   /** Provides the change logs of a space, one for each shard. */
   readonly attachSources: AttachSources;
+  /** The spaces with `expires` into which a rule leads. Absent if there are none. */
+  readonly expiry?:
+    { readonly spaces: readonly Space[]; readonly ruleClock: Pick<RuleClock, 'read'> } | undefined;
 }
 
 /** A probe that takes longer counts as failed. The limit is generous, because a failed probe causes further load. */
@@ -43,6 +52,7 @@ export class Watcher {
   readonly #environment: WatcherEnvironment;
   readonly #router = new Router();
   readonly #followedSpaces = new Map<Space, FollowedSpace>();
+  readonly #expiryPolls = new Map<FollowedSpace, ExpiryPoll>();
   /** The batches that are not routed yet, the oldest first. */
   readonly #unrouted = new Set<Batch>();
   /** The batch that further changes join. */
@@ -79,6 +89,67 @@ export class Watcher {
     if (followedSpace.listeners.size > 0) return;
     this.#followedSpaces.delete(followedSpace.space);
     followedSpace.close();
+    this.#expiryPolls.get(followedSpace)?.close();
+    this.#expiryPolls.delete(followedSpace);
+  }
+
+  /** Returns the present time of the rules, or undefined if no rule depends on the time. */
+  readRuleTime(): number | undefined {
+    return this.#environment.expiry?.ruleClock.read();
+  }
+
+  /** Routes the rows of these spaces that expire after a time of the rules. Call it after `watch`: rows can have expired before that. */
+  reportExpiriesAfter(time: number, followedSpaces: readonly FollowedSpace[]): void {
+    const { expiry } = this.#environment;
+    if (expiry === undefined) return;
+    for (const followedSpace of followedSpaces) {
+      const { space } = followedSpace;
+      const { expires } = space;
+      if (expires === null || !expiry.spaces.includes(space)) continue;
+      const poll = this.#expiryPolls.getOrInsertComputed(followedSpace, () =>
+        this.#createExpiryPoll(followedSpace, expires, expiry.ruleClock),
+      );
+      poll.reportSince(time);
+    }
+  }
+
+  #createExpiryPoll(
+    followedSpace: FollowedSpace,
+    expires: SpaceField,
+    ruleClock: Pick<RuleClock, 'read'>,
+  ): ExpiryPoll {
+    const { reader, clock } = this.#environment;
+    return new ExpiryPoll({
+      followedSpace,
+      expires,
+      ruleClock,
+      readRows: async (read) => {
+        const page = await reader.read(read, {
+          subject: probeSubject,
+          deadlineAt: clock.now() + probeTimeoutMs,
+        });
+        return page.rows;
+      },
+      route: (rows) => this.#routeExpiredRows(followedSpace.space, rows),
+    });
+  }
+
+  async #routeExpiredRows(space: Space, rows: readonly Row[]): Promise<void> {
+    const hold = this.journal.hold();
+    const changes = rows.map((row): Change => ({
+      space,
+      shard: '',
+      entry: { ...lostPosition, previous: row, row: null, bytes: 0 },
+      positionBefore: lostPosition,
+      offset: hold.offset,
+      rows: [row],
+      changedFields: null,
+      isExpiry: true,
+    }));
+    await this.#router
+      .route(changes, this.#createProbes(hold))
+      .catch((error: unknown) => this.#failListeners(changes, error));
+    this.journal.release(hold);
   }
 
   /** Passes further changes to a receiver. The spaces of all watches must be followed. Returns the function that ends this. */

@@ -175,6 +175,11 @@ local function add_words(compiled, given)
     compiled.size = compiled.size + #clause.terms
 end
 
+local function new_walk_test(space, given)
+    local compiled = filter.compile_rule(space, given)
+    return function(row, meter) return filter.matches(compiled, row, meter) end
+end
+
 -- The branches of $and become part of the filter itself, where the choice of an index sees them.
 function add(compiled, given)
     local space = compiled.space
@@ -197,7 +202,11 @@ function add(compiled, given)
         elseif key == '$related' then
             local parse = compiled.is_rule and repeated_rules.parse_relation or relations.parse
             for _, relation in ipairs(value) do
-                add_clause(compiled, parse(space, relation), {relation.filter or {}}, relation.access)
+                local clause = parse(space, relation)
+                if relation.through ~= nil then
+                    clause.can_pass = new_walk_test(clause.space, relation.through)
+                end
+                add_clause(compiled, clause, {relation.filter or {}}, relation.access)
             end
         else
             validation.refuse('%s in a filter', tostring(key))

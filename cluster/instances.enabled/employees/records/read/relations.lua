@@ -4,7 +4,8 @@
 --
 -- With `is_recursive`, the related rows of a related row are related too, whether or not that row matches: these are the descendants
 -- in a tree if `is_list`, and else the ancestors. `near_index` then leads the opposite way. In a rule, the relation has a `limit`
--- (read/rule_walks.lua).
+-- (read/rule_walks.lua). It can then also have the filter `through`, which becomes `can_pass(row, meter)`: the walk ends at a row that
+-- fails it.
 local buckets = require('records.catalog.buckets')
 local columns = require('records.blocks.columns')
 local consistency = require('records.read.consistency')
@@ -24,7 +25,7 @@ hot_loops.add_module()
 
 local relations = {}
 
-local KEYS = validation.set({'space', 'by', 'is_list', 'is_recursive', 'filter', 'access'})
+local KEYS = validation.set({'space', 'by', 'is_list', 'is_recursive', 'through', 'filter', 'access'})
 
 -- An index that begins with a field, or nil. Unlike those of `space.indexes`, it may omit nulls.
 local function find_join_index(space, field)
@@ -58,6 +59,9 @@ function relations.parse(space, given)
     local reference, id = referrer.by_name[given.by], target.key[1]
     if reference == nil or reference.references ~= target.name or (given.is_recursive and other.name ~= space.name) then
         validation.refuse('a relation from %s.%s to %s', referrer.name, given.by, target.name)
+    end
+    if given.through ~= nil and type(given.is_recursive) ~= 'table' then
+        validation.refuse('through in a relation that is no walk of a rule')
     end
     local near, far = given.is_list and id or reference, given.is_list and reference or id
     if not buckets.are_shared(space, near, other, far) then

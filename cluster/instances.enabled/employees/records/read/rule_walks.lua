@@ -76,7 +76,8 @@ end
 ---@param level WalkLevel
 local function pass_row(walk, level, row)
     local value = relations.value_of(walk.relation.near, row)
-    if value == nil then
+    local can_pass = walk.relation.can_pass
+    if value == nil or (can_pass ~= nil and not can_pass(row, walk.meter)) then
         return add_branch(level, math.huge, 0)
     end
     local key = relations.key_of(walk.relation, value)

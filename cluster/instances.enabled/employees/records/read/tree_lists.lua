@@ -85,7 +85,7 @@ local function follow_index(list, walk, value)
     while row and list.count <= walk.max do
         walk.meter:step()
         local next_value = relations.value_of(relation.far, row)
-        if next_value ~= nil then
+        if next_value ~= nil and (relation.can_pass == nil or relation.can_pass(row, walk.meter)) then
             related_values.add(list, relations.key_of(relation, next_value), next_value)
         end
         row = cursor:next()
@@ -177,7 +177,8 @@ function tree_lists.complete(walk, max)
     local relation = walk.relation
     local length = row_versions.estimate_length(relation.index.handle)
     local largest_subtree = math.huge
-    if relations.can_scan(relation, walk.meter) then
+    -- The edges of a scan do not tell at which rows a walk ends.
+    if relations.can_scan(relation, walk.meter) and relation.can_pass == nil then
         largest_subtree = math.max(SMALL_SUBTREE, SMALL_SHARE * length)
     end
 
