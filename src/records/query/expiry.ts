@@ -2,9 +2,6 @@ import { flattenRule, type RelationRule } from '../model/rule.js';
 import { findField, type Space, type SpaceField } from '../model/space.js';
 import { parseOperand } from '../model/values.js';
 import { everyRow, negateFilter, type RowFilter } from './filter.js';
-import { getPrimaryKeyOrder, listOrdersByField } from './order.js';
-import { leaderMode } from './read-mode.js';
-import { createFirstRowsRead, type Read } from './read.js';
 
 /*
  * A row of a space with `expires` can stay long after its time, as when another row refers to it. A rule treats such a row as missing.
@@ -44,18 +41,6 @@ export function buildUnexpiredFilter({ expires }: Space, timeMs: number): RowFil
 export const buildExpiringFilter = (expires: SpaceField, { from, to }: Period): RowFilter => ({
   [expires.name]: { gt: toOperand(from, expires), lte: toOperand(to, expires) },
 });
-
-/** Creates the read, without rules, of the first rows that match a filter on `expires`. Its order lets the index of that field serve it. */
-export function createExpiringRowsRead(
-  space: Space,
-  { filter, limit }: { readonly filter: RowFilter; readonly limit: number },
-): Read<'page'> {
-  const orders = space.expires === null ? [] : listOrdersByField(space, space.expires);
-  const order = orders.find(({ fixed }) => fixed.length === 0) ?? getPrimaryKeyOrder(space);
-  // Passed as `rule`, because the budget of examined rows applies only to what is in `filter`.
-  const selection = { space, filter: everyRow, rule: filter, mode: leaderMode };
-  return { ...createFirstRowsRead(selection, limit), order, omitsPosition: true };
-}
 
 /**
  * True if a relation from `space` stops seeing an expired row. Inside `not`, a missing row grants access, and an expiry must grant no more

@@ -8,9 +8,9 @@ import type { Viewpoint } from './derived-definitions.js';
 import type { FieldUse } from './field-use.js';
 import { everyRow, hasConditions, matchesNothing, noRow, createIdFilter, type RowFilter } from './filter.js';
 import type { RowGroup, RowGrouping } from './grouping.js';
-import { getPrimaryKeyOrder, type RowSortKey, type Order } from './order.js';
+import { getPrimaryKeyOrder, listOrdersByField, type RowSortKey, type Order } from './order.js';
 import type { ChangeLogPosition, ChangeLogPositions } from './position.js';
-import type { ReadMode } from './read-mode.js';
+import { leaderMode, type ReadMode } from './read-mode.js';
 
 /*
  * A `Read` describes a query on one space as plain data: for a row, a page, a count or groups. The `Store` adds the caller's access rule
@@ -269,6 +269,18 @@ export const createFirstRowsRead = (
   before: null,
   limit,
 });
+
+/** Creates the read, without rules, of the first rows that match a filter on `expires`. Its order lets the index of that field serve it. */
+export function createExpiringRowsRead(
+  space: Space,
+  { filter, limit }: { readonly filter: RowFilter; readonly limit: number },
+): Read<'page'> {
+  const orders = space.expires === null ? [] : listOrdersByField(space, space.expires);
+  const order = orders.find(({ fixed }) => fixed.length === 0) ?? getPrimaryKeyOrder(space);
+  // Passed as `rule`, because the budget of examined rows applies only to what is in `filter`.
+  const selection = { space, filter: everyRow, rule: filter, mode: leaderMode };
+  return { ...createFirstRowsRead(selection, limit), order, omitsPosition: true };
+}
 
 /** Turns a read by id into the read of a page with one row. Every node can apply an access rule to a page, but not to a read by id. */
 export function toPageRead(read: Read<'row'>): Read<'page'> {

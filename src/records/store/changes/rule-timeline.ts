@@ -1,10 +1,5 @@
 import { findSpace, type Space } from '../../model/space.js';
-import {
-  buildExpiringFilter,
-  createExpiringRowsRead,
-  type Period,
-  type RuleTimes,
-} from '../../query/expiry.js';
+import { buildExpiringFilter, type Period, type RuleTimes } from '../../query/expiry.js';
 import {
   createCompoundFilter,
   intersectFilters,
@@ -16,6 +11,7 @@ import {
   type RelationFilter,
   type RowFilter,
 } from '../../query/filter.js';
+import { createExpiringRowsRead } from '../../query/read.js';
 import type { Access } from '../access.js';
 import type { RowTestScope } from '../row-tests.js';
 import type { RuleClock } from '../rule-clock.js';

@@ -1,7 +1,7 @@
 import type { Row } from '../../model/row.js';
 import type { SpaceField } from '../../model/space.js';
-import { buildExpiringFilter, createExpiringRowsRead, type Period } from '../../query/expiry.js';
-import type { Read } from '../../query/read.js';
+import { buildExpiringFilter, type Period } from '../../query/expiry.js';
+import { createExpiringRowsRead, type Read } from '../../query/read.js';
 import { ruleTickMs, type RuleClock } from '../rule-clock.js';
 import { isTemporaryOutage, type FollowedSpace } from './followed-space.js';
 
