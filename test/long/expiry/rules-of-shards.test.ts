@@ -26,15 +26,15 @@ const spaces = {
 };
 const cluster = useShardedCluster({ spaces });
 
+const inSeconds = (seconds: number) => new Date(Date.now() + 1000 * seconds).toISOString();
+const addDocument = (id: number) =>
+  `mutation { addDocument(input: { id: ${id}, projectId: 1 }) { bookmark } }`;
+const count = (consistency: string) => `{ documents(read: { consistency: ${consistency} }) { totalCount } }`;
+
 test('reads, writes and live queries lose access when the real time passes', async () => {
   const gateway = await startWithTokens(cluster().nodes);
   onTestFinished(() => gateway.stop());
   const bob = await gateway.as({ sub: 'bob' });
-  const inSeconds = (seconds: number) => new Date(Date.now() + 1000 * seconds).toISOString();
-  const addDocument = (id: number) =>
-    `mutation { addDocument(input: { id: ${id}, projectId: 1 }) { bookmark } }`;
-  const count = (consistency: string) =>
-    `{ documents(read: { consistency: ${consistency} }) { totalCount } }`;
 
   expect(await runCommand(cluster().nodes, 'tasks pause')).toMatchObject({ code: 0 });
   for (const mutation of [
