@@ -5,7 +5,7 @@
  */
 
 /** Grows with each release whose gateways or commands need something that the nodes of the previous release lack. */
-export const protocolVersion = 2;
+export const protocolVersion = 3;
 
 /** The protocol of the previous release. Anything older is refused. */
 export const minProtocolVersion = 2;

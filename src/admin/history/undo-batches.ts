@@ -1,8 +1,10 @@
 import type { FileJob } from '../../import-export/file-job.js';
 import { readRowId, Row } from '../../records/model/row.js';
+import { outdatedFindingsCode } from '../../records/protocol/announcements.js';
 import type { StepFinding } from '../../records/protocol/writes.js';
 import type { WriteStep } from '../../records/query/write.js';
-import { readFindings } from '../../records/store/sharded/findings.js';
+import type { AnnouncedRows, Announcer } from '../../records/store/sharded/announcer.js';
+import { readFindings, type WriteFindings } from '../../records/store/sharded/findings.js';
 import type { ObservedShards } from '../../shards/observed-shards.js';
 import { getFirstShard } from '../../shards/shards.js';
 import type { NodeSteps } from '../node-steps.js';
@@ -17,11 +19,15 @@ const preferredBatchRows = 200;
 /** At this many rows, or at `maxBatchBytes`, a batch ends in any case. */
 const maxBatchRows = 1000;
 const maxBatchBytes = 2 * 2 ** 20;
+/** How long a batch tries to announce itself to other shards. Longer than several failovers. */
+const announceTimeoutMs = 60_000;
 
 export interface ClusterAccess {
   readonly nodes: NodeSteps;
   /** Provides the declared spaces, and a store for reading rows. */
   readonly source: FileJob;
+  /** Null without sharding. */
+  readonly announcer: Announcer | null;
 }
 
 export type Rejections = ReadonlyMap<Reversal, UndoRejection>;
@@ -89,24 +95,36 @@ interface BatchOptions {
 /** Applies a batch on the leader of its shard. Resolves to the rows that are not restored. */
 export async function sendBatch(
   batch: readonly Reversal[],
-  { nodes, source }: ClusterAccess,
-  { groups = [], isTrial = false }: BatchOptions = {},
+  cluster: ClusterAccess,
+  options: BatchOptions = {},
 ): Promise<Rejections> {
-  const { bucketCount } = nodes.shards;
-  const { spaces } = source.context;
-  const store = await source.beginBatch();
+  const { nodes, source, announcer } = cluster;
+  const { clock } = source.context;
+  const startedAt = clock.now();
+  const retryOptions = { deadlineAt: startedAt + announceTimeoutMs, signal: source.signal };
+  const shardName = findShard(batch, nodes.shards).name;
 
-  // A leader cannot see other shards. So with sharding, this command reads what the leader must know about each row, its "finding":
-  // the bucket of the row, whether the rows that it refers to exist, and whether other rows refer to it.
-  // `visible` takes the filters of row-level rules. It is empty, because no rules apply to a command.
-  const findings =
-    bucketCount === null
-      ? []
-      : await readFindings(batch.map(toEquivalentWrite), { spaces, store, visible: {}, bucketCount });
-  const { result } = await nodes.runOnLeader(findShard(batch, nodes.shards), 'undo.apply', {
+  for (let retries = 0; ; retries += 1) {
+    const rejections = await tryBatch(batch, cluster, options);
+    const isOutdated = rejections.values().some(({ code }) => code === outdatedFindingsCode);
+    if (!isOutdated || announcer === null) return rejections;
+    await announcer.prepareRetry({ shardName, retries, startedAt }, retryOptions);
+  }
+}
+
+async function tryBatch(
+  batch: readonly Reversal[],
+  cluster: ClusterAccess,
+  { groups = [], isTrial = false }: BatchOptions,
+): Promise<Rejections> {
+  const { nodes, source } = cluster;
+  const shard = findShard(batch, nodes.shards);
+  const { findings, announcement } = await readBatchFindings(batch, cluster, { isTrial });
+  const { result } = await nodes.runOnLeader(shard, 'undo.apply', {
     hash: source.space.declarationHash,
     rows: batch.map((reversal, index) => encodeReversal(reversal, findings[index])),
     groups: groups.flatMap((group, number) => group.map(() => number)),
+    announced: announcement?.(shard.name),
     is_trial: isTrial,
     skips_tasks: source.parameters.has('skip-tasks'),
   });
@@ -116,6 +134,27 @@ export async function sendBatch(
       return rejection == null ? [] : [[reversal, rejection] as const];
     }),
   );
+}
+
+/**
+ * A leader cannot see other shards. So with sharding, this command reads what the leader must know about each row, its "finding": the
+ * bucket of the row, whether the rows that it refers to exist, and whether other rows refer to it.
+ */
+async function readBatchFindings(
+  batch: readonly Reversal[],
+  { nodes, source, announcer }: ClusterAccess,
+  { isTrial }: { readonly isTrial: boolean },
+): Promise<WriteFindings> {
+  const { bucketCount } = nodes.shards;
+  const { spaces, clock } = source.context;
+  const store = await source.beginBatch();
+  if (bucketCount === null || announcer === null) return { findings: [], announcement: null };
+
+  const announce = (rows: AnnouncedRows) =>
+    announcer.announce(rows, { deadlineAt: clock.now() + announceTimeoutMs, signal: source.signal });
+  // `visible` takes the filters of row-level rules. It is empty, because no rules apply to a command.
+  const scope = { spaces, store, visible: {}, bucketCount, announce: isTrial ? undefined : announce };
+  return readFindings(batch.map(toEquivalentWrite), scope);
 }
 
 export function encodeReversal({ space, first, last, sources, lastOfKey }: Reversal, finding?: StepFinding) {

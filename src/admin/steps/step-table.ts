@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { Id } from '../../records/model/ids.js';
+import type { Announced } from '../../records/protocol/announcements.js';
 import type { StepFinding } from '../../records/protocol/writes.js';
 import type { ArchiveGap } from '../../tarantool/archive-status.js';
 import { parseAs } from '../../tarantool/node-status.js';
@@ -64,6 +65,8 @@ interface UndoRequest {
   }[];
   /** For each row, the number of its group, which is applied whole or not at all. Empty if each row stands alone. */
   readonly groups?: readonly number[];
+  /** As for the write of a gateway. */
+  readonly announced?: Announced | undefined;
   /** True to roll back. */
   readonly is_trial?: boolean;
   readonly skips_tasks?: boolean;

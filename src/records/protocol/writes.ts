@@ -28,6 +28,7 @@ import {
   type WriteTransaction,
 } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
+import type { Announced } from './announcements.js';
 import { encodeHeldRows, encodeRepeatedRead, encodeUsedFields } from './repeated-reads.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
 import { encodeTaskStarts, encodeWriteTasks } from './task-calls.js';
@@ -120,6 +121,8 @@ export interface WriteRequest extends ModeKeys {
   readonly bucket?: number;
   /** One finding for each step, or null if the node needs no findings. Set only with sharding. */
   readonly findings?: readonly StepFinding[] | null;
+  /** Set if the write stores a reference that can cross buckets, or removes a row that can have such a reference. */
+  readonly announced?: Announced;
 }
 
 const hasConstraints = ({ constraints }: Space): boolean => constraints.length > 0;

@@ -2,6 +2,7 @@
 --
 -- A call has one argument: a map, whose key `op` names the operation. A stored function is only the unit of privileges. It serves the
 -- operations that are listed under its name, and replicaset/default_options.lua says which users may call it.
+local announcements = require('records.sharding.announcements')
 local batches = require('records.read.batches')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local changes = require('records.read.changes')
@@ -73,7 +74,13 @@ local OPERATIONS = {
         test_texts = unless_replaced(changes.test_texts),
         measure_log_reach = changes.measure_reach,
     },
-    ['records.write'] = {write = serve_write, tasks = serve_tasks, failed_keys = failed_keys.serve, shift = shifts.serve},
+    ['records.write'] = {
+        write = serve_write,
+        announce = unless_replaced(announcements.serve),
+        tasks = serve_tasks,
+        failed_keys = failed_keys.serve,
+        shift = shifts.serve,
+    },
     ['records.diagnosis'] = {diagnose = diagnosis, compare = comparison.serve},
 
     -- For the peers.

@@ -1,6 +1,6 @@
 import { sharesBuckets } from '../../model/colocation.js';
 import { findOwnConstraint, isTakenFromParent } from '../../model/constraints.js';
-import { toCanonicalIdKey, type Id } from '../../model/ids.js';
+import { toCanonicalIdKey } from '../../model/ids.js';
 import { readRowId, Row } from '../../model/row.js';
 import {
   findField,
@@ -13,15 +13,16 @@ import {
 import type { StepFinding } from '../../protocol/writes.js';
 import { everyRow, withEqualCondition, type RowFilter } from '../../query/filter.js';
 import { leaderMode } from '../../query/read-mode.js';
-import { createFirstRowsRead, createRowRead, type RowReadable } from '../../query/read.js';
+import { createFirstRowsRead, createRowRead, type Read, type RowReadable } from '../../query/read.js';
 import { getStepRowId, getNewValue, type FieldValues, type WriteStep } from '../../query/write.js';
 import type { StoredValue } from '../../values/stored-value.js';
-import { computeBucket, findBucketForRow, findBucketForStep } from './row-buckets.js';
+import type { AnnouncedRows, Announcement } from './announcer.js';
+import { computeBucket, findBucketForRead, findBucketForRow, findBucketForStep } from './row-buckets.js';
 
 /*
  * A node cannot check ids and references against rows on other shards. So just before a write, the gateway reads
  * these rows from the leaders, and sends the results along as "findings", one for each step (the change of one
- * row).
+ * row). The write is announced first, which keeps the findings about references true until the commit: announcer.ts.
  *
  * The gateway never rejects a write because of a finding. The write can be a retry whose first attempt has caused that
  * very finding, and only the node knows whether an earlier attempt was applied.
@@ -34,6 +35,8 @@ interface LookupScope {
   /** The filter of the rows that the caller can see, by the name of each space with rules. */
   readonly visible: Readonly<Record<string, RowFilter>>;
   readonly bucketCount: number;
+  /** Absent for a write that commits nothing. */
+  readonly announce?: ((rows: AnnouncedRows) => Promise<Announcement | null>) | undefined;
 }
 
 /** True if the space is not sharded, or its primary key contains the whole sharding key. */
@@ -44,6 +47,13 @@ const idDeterminesBucket = ({ shardingKey }: Space): boolean =>
 const canCrossShards = (space: Space, otherName: string, spaces: readonly Space[]): boolean =>
   space.shardingKey !== null || findSpace(otherName, spaces).shardingKey !== null;
 
+/** True if the rows that refer to a row of `space` by this foreign key are always in the bucket of that row. */
+const isInBucketOfTarget = (space: Space, referrer: Referrer, spaces: readonly Space[]): boolean =>
+  sharesBuckets(
+    { space: findSpace(referrer.space, spaces), field: referrer.field },
+    { space, field: space.key[0] },
+  );
+
 /** True if the gateway must look for referring rows before a row of `space` is removed. `referrer` is a foreign key to `space`. */
 function needsReferrerLookup(space: Space, referrer: Referrer, spaces: readonly Space[]): boolean {
   const referringSpace = findSpace(referrer.space, spaces);
@@ -52,11 +62,7 @@ function needsReferrerLookup(space: Space, referrer: Referrer, spaces: readonly 
   if (isAliasOfRenamedSpace) return false;
 
   // With `cascade` or `set_null`, the node finds the referring rows itself if they are in the bucket of the removed row.
-  const isInSameBucket = sharesBuckets(
-    { space: referringSpace, field: referrer.field },
-    { space, field: space.key[0] },
-  );
-  if (referrer.field.onRemove !== 'restrict' && isInSameBucket) return false;
+  if (referrer.field.onRemove !== 'restrict' && isInBucketOfTarget(space, referrer, spaces)) return false;
 
   return canCrossShards(space, referrer.space, spaces);
 }
@@ -71,33 +77,95 @@ export function needsFindings({ space, kind }: WriteStep, spaces: readonly Space
   );
 }
 
-/** Reads one finding for each step. Rejects like a read. */
-export function readFindings(
-  steps: readonly WriteStep[],
-  scope: LookupScope,
-): Promise<readonly StepFinding[]> {
-  return Promise.all(steps.map((step) => readFinding(step, steps, scope)));
+/** The findings of a write, which hold until its commit if the node accepts the announcement. */
+export interface WriteFindings {
+  /** One for each step. */
+  readonly findings: readonly StepFinding[];
+  /** Null if the write needs no announcement. */
+  readonly announcement: Announcement | null;
 }
 
-async function readFinding(
+/** Announces a write, and then reads one finding for each step. Rejects like a read. */
+export async function readFindings(steps: readonly WriteStep[], scope: LookupScope): Promise<WriteFindings> {
+  const plans = await Promise.all(steps.map((step) => planLookups(step, steps, scope)));
+  const announcement = (await scope.announce?.(listAnnouncedRows(plans, scope))) ?? null;
+  const findings = await Promise.all(plans.map((plan) => readFinding(plan, steps, scope)));
+  return { findings, announcement };
+}
+
+/** A reference that a step stores, and whose target can be in another bucket. */
+interface Reference {
+  readonly field: SpaceField;
+  readonly target: Space;
+  /** Null if the step takes the value from a parent that does not exist. */
+  readonly id: StoredValue;
+}
+
+/** What is known about a step before its write is announced. */
+interface LookupPlan {
+  readonly step: WriteStep;
+  readonly references: readonly Reference[];
+  /** A foreign key by which a row refers to the row that the step removes. */
+  readonly blockingReferrer: Referrer | undefined;
+  /** The foreign keys to read again after the announcement. */
+  readonly distantReferrers: readonly Referrer[];
+}
+
+async function planLookups(
   step: WriteStep,
   steps: readonly WriteStep[],
   scope: LookupScope,
-): Promise<StepFinding & { readonly referrer?: string }> {
-  const allReferrers = step.kind === 'remove' ? step.space.referrers : [];
-  const referrers = allReferrers.filter((referrer) =>
-    needsReferrerLookup(step.space, referrer, scope.spaces),
-  );
-  const checkReferrer = (referrer: Referrer) =>
-    hasReferringRow(referrer, { id: getStepRowId(step), steps }, scope);
+): Promise<LookupPlan> {
+  if (step.kind !== 'remove') {
+    const references = await listReferences(step, steps, scope);
+    return { step, references, blockingReferrer: undefined, distantReferrers: [] };
+  }
 
-  const [bucket, references, hasReferringRows] = await Promise.all([
+  const { space } = step;
+  const referrers = space.referrers.filter((referrer) => needsReferrerLookup(space, referrer, scope.spaces));
+  // A removal that will be refused is not announced, so it does not disturb the writes that refer to a busy row.
+  const blockingReferrer = await findBlockingReferrer(referrers, { step, steps }, scope);
+  const isAnnounced = blockingReferrer === undefined && scope.announce !== undefined;
+  const distantReferrers = isAnnounced
+    ? referrers.filter((referrer) => !isInBucketOfTarget(space, referrer, scope.spaces))
+    : [];
+  return { step, references: [], blockingReferrer, distantReferrers };
+}
+
+function listAnnouncedRows(
+  plans: readonly LookupPlan[],
+  { spaces, bucketCount }: LookupScope,
+): AnnouncedRows {
+  const references = plans
+    .flatMap((plan) => plan.references)
+    .filter(({ id }) => id !== null)
+    .map(({ target, id }) => ({ space: target, id, buckets: [findBucketForRow(target, id, bucketCount)] }));
+
+  const removals = plans
+    .filter(({ distantReferrers }) => distantReferrers.length > 0)
+    .map(({ step, distantReferrers }) => {
+      const id = getRemovedId(step);
+      const reads = distantReferrers.map((referrer) =>
+        createReferrerRead(referrer, { id, limit: 1 }, spaces),
+      );
+      return { space: step.space, id, buckets: reads.map((read) => findBucketForRead(read, bucketCount)) };
+    });
+  return { references, removals };
+}
+
+async function readFinding(
+  plan: LookupPlan,
+  steps: readonly WriteStep[],
+  scope: LookupScope,
+): Promise<StepFinding & { readonly referrer?: string }> {
+  const { step } = plan;
+  const [bucket, references, newReferrer] = await Promise.all([
     findStoredBucket(step, scope),
-    readReferencedRows(step, steps, scope),
-    Promise.all(referrers.map(checkReferrer)),
+    readReferencedRows(plan, scope),
+    findBlockingReferrer(plan.distantReferrers, { step, steps }, scope),
   ]);
 
-  const blockingReferrer = referrers.find((_, index) => hasReferringRows[index]);
+  const blockingReferrer = plan.blockingReferrer ?? newReferrer;
   if (blockingReferrer === undefined) return { bucket, ...references, is_referenced: false };
   return { bucket, ...references, is_referenced: true, referrer: blockingReferrer.space };
 }
@@ -148,38 +216,45 @@ async function findNewValue(
   return storedParent && Row.idPart(storedParent, parentField);
 }
 
-/** Reads the rows to which a step writes references, unless they are in its own bucket. A hidden row counts as missing. */
-async function readReferencedRows(
+/** Lists the references that a step stores, except those that the node checks itself. */
+async function listReferences(
   step: WriteStep,
   steps: readonly WriteStep[],
   scope: LookupScope,
-): Promise<Pick<StepFinding, 'missing' | 'targets'>> {
-  const { spaces, store, visible, bucketCount } = scope;
+): Promise<readonly Reference[]> {
+  const { spaces, bucketCount } = scope;
   const stepBucket = findBucketForStep(step, bucketCount);
+  const references: Reference[] = [];
+  for (const field of step.space.fields) {
+    if (field.references === null) continue;
+    const target = findSpace(field.references, spaces);
+    const id = await findNewValue(field, { step, steps }, scope);
+
+    const isInSameBucket =
+      id !== null && stepBucket !== null && stepBucket === findBucketForRow(target, id, bucketCount);
+    const isLeftToNode = (id === null || isInSameBucket) && !inherits(step, field);
+    if (!isLeftToNode) references.push({ field, target, id });
+  }
+  return references;
+}
+
+/** Reads the rows to which a step stores references. A hidden row counts as missing. */
+async function readReferencedRows(
+  { step, references }: LookupPlan,
+  { store, visible }: LookupScope,
+): Promise<Pick<StepFinding, 'missing' | 'targets'>> {
   const missing: string[] = [];
   const targets: Record<string, FieldValues> = {};
 
-  const lookUp = async (field: SpaceField): Promise<void> => {
-    if (field.references === null) return;
-    const isInherited = inherits(step, field);
-    const id = await findNewValue(field, { step, steps }, scope);
-    if (id === null) {
-      if (isInherited) missing.push(field.name);
-      return;
-    }
-
-    const target = findSpace(field.references, spaces);
-    // The node checks a given reference within the same bucket itself.
-    const isInSameBucket = stepBucket !== null && stepBucket === findBucketForRow(target, id, bucketCount);
-    if (isInSameBucket && !isInherited) return;
-
-    const row = await store.read({ ...createRowRead(target, id, leaderMode), rule: visible[target.name] });
+  const lookUp = async ({ field, target, id }: Reference): Promise<void> => {
+    const rule = visible[target.name];
+    const row = id === null ? null : await store.read({ ...createRowRead(target, id, leaderMode), rule });
     const same = findOwnConstraint(step.space, field, 'same');
     if (row === null) missing.push(field.name);
     else if (same !== undefined) targets[field.name] = readSharedValues(same, target, row);
   };
 
-  await Promise.all(step.space.fields.map(lookUp));
+  await Promise.all(references.map(lookUp));
   return Object.keys(targets).length > 0 ? { missing, targets } : { missing };
 }
 
@@ -189,13 +264,42 @@ function readSharedValues({ fields: [, ...sharedFields] }: Constraint, target: S
   return Object.fromEntries(entries);
 }
 
+/** A reference is one field, so the id of a referenced row has only one part. */
+const getRemovedId = (step: WriteStep): StoredValue => [getStepRowId(step)].flat()[0] ?? null;
+
+/** Creates the read of the first rows that refer to an id by a foreign key. */
+function createReferrerRead(
+  referrer: Referrer,
+  { id, limit }: { readonly id: StoredValue; readonly limit: number },
+  spaces: readonly Space[],
+): Read<'page'> {
+  const space = findSpace(referrer.space, spaces);
+  const filter = withEqualCondition(everyRow, referrer.field, id);
+  // Nodes refuse a read without a rule if the space has rules.
+  const rule = space.hasRules ? everyRow : undefined;
+  return createFirstRowsRead({ space, filter, rule, mode: leaderMode }, limit);
+}
+
+/** Returns the first of the foreign keys by which a row refers to the row that `step` removes. */
+async function findBlockingReferrer(
+  referrers: readonly Referrer[],
+  { step, steps }: { readonly step: WriteStep; readonly steps: readonly WriteStep[] },
+  scope: LookupScope,
+): Promise<Referrer | undefined> {
+  const lookups = referrers.map((referrer) =>
+    hasReferringRow(referrer, { id: getRemovedId(step), steps }, scope),
+  );
+  const hasReferringRows = await Promise.all(lookups);
+  return referrers.find((_, index) => hasReferringRows[index]);
+}
+
 /**
  * True if a row of `referrer` refers to `id`. Rows that `steps` update or remove do not count: the node checks
  * them after their changes.
  */
 async function hasReferringRow(
   referrer: Referrer,
-  { id, steps }: { readonly id: Id; readonly steps: readonly WriteStep[] },
+  { id, steps }: { readonly id: StoredValue; readonly steps: readonly WriteStep[] },
   { spaces, store }: LookupScope,
 ): Promise<boolean> {
   const space = findSpace(referrer.space, spaces);
@@ -205,13 +309,8 @@ async function hasReferringRow(
     if (spaceName === referrer.space && 'id' in step) changedIds.add(toCanonicalIdKey(space, step.id));
   }
 
-  // A reference is one field, so the referenced id has only one part.
-  const [firstIdPart = null] = [id].flat();
-  const filter = withEqualCondition(everyRow, referrer.field, firstIdPart);
-  // Nodes refuse a read without a rule if the space has rules.
-  const rule = space.hasRules ? everyRow : undefined;
   // One row more than the write changes is enough to find an unchanged row.
   const limit = changedIds.size + 1;
-  const { rows } = await store.read(createFirstRowsRead({ space, filter, rule, mode: leaderMode }, limit));
+  const { rows } = await store.read(createReferrerRead(referrer, { id, limit }, spaces));
   return rows.some((row) => !changedIds.has(toCanonicalIdKey(space, readRowId(space, row))));
 }

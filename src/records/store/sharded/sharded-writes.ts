@@ -7,6 +7,7 @@ import { isRejected, type Reply } from '../../../tarantool/reply.js';
 import { ReadNotRepeatableError, SeveralShardsError } from '../../model/errors.js';
 import type { Id } from '../../model/ids.js';
 import type { Space } from '../../model/space.js';
+import { outdatedFindingsCode } from '../../protocol/announcements.js';
 import { callDryRun } from '../../protocol/dry-runs.js';
 import { encodeRepeatedRead } from '../../protocol/repeated-reads.js';
 import { parseRejection } from '../../protocol/rejection.js';
@@ -28,6 +29,7 @@ import { Join, type JoinScope } from '../joins/join.js';
 import { NodeReach } from '../joins/reach.js';
 import type { StoreOperation } from '../operation.js';
 import type { TextJudge } from '../text-judge.js';
+import { Announcer, type AnnouncedRows, type Announcement } from './announcer.js';
 import { findBucketForRead, findBucketForRow, findBucketForStep } from './row-buckets.js';
 import { needsFindings, readFindings } from './findings.js';
 import { assertSameSharding } from './sharding-conflict.js';
@@ -55,6 +57,14 @@ interface ShardedWriteScope {
   readonly clock: Clock;
 }
 
+/** A request with what the gateway has read from other shards. */
+interface PreparedWrite {
+  readonly request: WriteRequest;
+  readonly announcement: Announcement | null;
+}
+
+const canCommit = ({ mode }: Write): boolean => mode === 'client' || mode === 'code' || mode === 'import';
+
 /**
  * Routes writes in a sharded cluster, by the rules of write/placement.lua. A write is one transaction whose steps each
  * change one row, so all these rows must be on one shard. Each row belongs to a bucket. One bucket also stores the outcome
@@ -64,11 +74,13 @@ export class ShardedWrites {
   readonly #router: BucketRouter;
   readonly #scope: ShardedWriteScope;
   readonly #reach: NodeReach;
+  readonly #announcer: Announcer;
 
   constructor(router: BucketRouter, scope: ShardedWriteScope) {
     this.#router = router;
     this.#scope = scope;
     this.#reach = new NodeReach(scope.spaces, { isSelectOnly: false });
+    this.#announcer = new Announcer(router, scope.clock);
   }
 
   /**
@@ -76,7 +88,17 @@ export class ShardedWrites {
    * like a read, or with SeveralShardsError.
    */
   async send(request: WriteRequest, write: Write, options: RetriedWriteOptions): Promise<Reply> {
-    let prepared: WriteRequest;
+    const startedAt = this.#scope.clock.now();
+    for (let retries = 0; ; retries += 1) {
+      const reply = await this.#prepareAndSend(request, write, options);
+      if (!isRejected(reply, outdatedFindingsCode)) return reply;
+      // The node has found no outcome, and refuses late copies of this request too. So no attempt was or will be applied.
+      await this.#announcer.prepareRetry({ shardName: String(reply['shard']), retries, startedAt }, options);
+    }
+  }
+
+  async #prepareAndSend(request: WriteRequest, write: Write, options: RetriedWriteOptions): Promise<Reply> {
+    let prepared: PreparedWrite;
     try {
       prepared = await this.#prepare(request, write, options);
     } catch (error) {
@@ -84,7 +106,7 @@ export class ShardedWrites {
       if (stored?.status !== 'ok') throw error;
       return stored;
     }
-    await this.#addTaskStarts(prepared, write, options);
+    await this.#addTaskStarts(prepared.request, write, options);
     return this.#sendPrepared(prepared, write, options);
   }
 
@@ -103,18 +125,18 @@ export class ShardedWrites {
     const owner = this.#router.map.findOwner(this.#chooseFirstBucket(request, write));
     if (owner?.replicaSet.view.leader == null) return null;
     const probe = { ...request, findings: null, is_probe: true } as const;
-    return this.#sendPrepared(probe, write, {
+    return this.#sendPrepared({ request: probe, announcement: null }, write, {
       ...options,
       deadlineAt: options.deadlineAt + lastProbeMs,
     }).catch(() => null);
   }
 
-  async #prepare(request: WriteRequest, write: Write, options: RetriedWriteOptions): Promise<WriteRequest> {
+  async #prepare(request: WriteRequest, write: Write, options: RetriedWriteOptions): Promise<PreparedWrite> {
     const { spaces } = this.#scope;
     // Findings are facts that the writing node needs from other shards, such as whether a referenced row exists.
     const needsLookups = write.steps.some((step) => needsFindings(step, spaces));
-    const findings = needsLookups ? await this.#readFindings(write, options) : null;
-    const prepared: WriteRequest = { ...request, findings };
+    const found = needsLookups ? await this.#readFindings(write, options) : null;
+    const prepared: WriteRequest = { ...request, findings: found?.findings ?? null };
 
     const { access } = write;
     const reads = getReads(write);
@@ -122,12 +144,12 @@ export class ShardedWrites {
       prepared.reads = reads.map((read) => encodeReadWithBucket(read, this.#router.bucketCount));
     if (access !== undefined && hasCrossShardRules(write, { spaces, reach: this.#reach }))
       prepared.access = await this.#encodeRulesForOneShard(access, write, options);
-    return prepared;
+    return { request: prepared, announcement: found?.announcement ?? null };
   }
 
-  async #sendPrepared(prepared: WriteRequest, write: Write, options: RetriedWriteOptions): Promise<Reply> {
+  async #sendPrepared(prepared: PreparedWrite, write: Write, options: RetriedWriteOptions): Promise<Reply> {
     const sendTo = (bucket: number) => this.#sendToBucket({ ...prepared, bucket }, write, options);
-    let reply = await sendTo(this.#chooseFirstBucket(prepared, write));
+    let reply = await sendTo(this.#chooseFirstBucket(prepared.request, write));
     // If the rows are on another shard than the first bucket, the node rejects with FORWARDED, and names the bucket of the rows.
     // A task must note that bucket before its write goes there, so its runner gets the rejection.
     const isForwarded = isRejected(reply, 'FORWARDED') && getCompletion(write) === undefined;
@@ -172,12 +194,15 @@ export class ShardedWrites {
   }
 
   /** Looks up the rows and references of the steps on other shards. */
-  #readFindings({ steps, access }: Write, options: ReplicaSetRequestOptions) {
+  #readFindings(write: Write, options: ReplicaSetRequestOptions) {
+    const { steps, access } = write;
+    const announce = (rows: AnnouncedRows) => this.#announcer.announce(rows, options);
     return readFindings(steps, {
       spaces: this.#scope.spaces,
       bucketCount: this.#router.bucketCount,
       visible: access?.read ?? {},
       store: this.#scope.openUnrestricted({ ...options }),
+      announce: canCommit(write) ? announce : undefined,
     });
   }
 
@@ -214,7 +239,7 @@ export class ShardedWrites {
    * attempts are collected across all shards, and decide whether a final failure is reported as an unknown outcome.
    */
   async #sendToBucket(
-    request: WriteRequest & { readonly bucket: number },
+    { request, announcement, bucket }: PreparedWrite & { readonly bucket: number },
     write: Write,
     options: RetriedWriteOptions,
   ): Promise<Reply> {
@@ -224,10 +249,11 @@ export class ShardedWrites {
       options.onRetried?.(failed);
     };
     try {
-      return await this.#router.callBucketOwner(request.bucket, options, (shard) => {
+      return await this.#router.callBucketOwner(bucket, options, (shard) => {
         for (const space of write.spaces) assertSameSharding(space, shard, this.#router.bucketCount);
-        if (write.mode === 'dryRun') return callDryRun(shard.replicaSet, request, options);
-        return shard.replicaSet.write(request, { ...options, onRetried });
+        const placed = { ...request, bucket, ...(announcement && { announced: announcement(shard.name) }) };
+        if (write.mode === 'dryRun') return callDryRun(shard.replicaSet, placed, options);
+        return shard.replicaSet.write(placed, { ...options, onRetried });
       });
     } catch (error) {
       throw toOutcomeUnknownError(attempts, error) ?? error;

@@ -1,5 +1,6 @@
 -- The step of `employee-gateway undo`, which src/admin/history/undo-plan.ts has planned: gives rows the values that they had
 -- before an entry of the change log. A removed row is restored byte for byte, also with fields that are not declared.
+local announcements = require('records.sharding.announcements')
 local authors = require('records.values.authors')
 local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
@@ -8,6 +9,7 @@ local constraints = require('records.write.constraints')
 local dependents = require('records.write.dependents')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
+local fun = require('fun')
 local indexes = require('records.catalog.indexes')
 local log = require('records.changes.log')
 local pause = require('records.tasks.pause')
@@ -64,6 +66,11 @@ local IN_MEMTX = false
 ---@field stored table? The row that the transaction has found.
 ---@field written table? The row that the transaction has written.
 ---@field rejection table? Why the row stays as it is.
+
+---@class UndoPlacement What an undo needs with sharding. Without sharding, it has no effect.
+---@field hold_bucket fun(bucket: integer): true? As for prepare_item().
+---@field claim Claim
+---@field verify fun() Raises like announcements.verify().
 
 -- Returns `wanted`, `expected` and `fields` of an UndoItem, with the primary key. Nil if the log lacks one of the changes.
 ---@param requested RequestedRow
@@ -261,7 +268,9 @@ end
 
 -- Restores all items without a rejection in one transaction, and returns true. If an item fails, sets its rejection, rolls back and
 -- returns false: the other items must then be checked again without that item.
-local function try_transaction(items, author, request)
+---@param placement UndoPlacement
+local function try_transaction(items, author, request, placement)
+    placement.verify()
     local is_valid = true
     local duplicates = {}
     local transaction = recorder.begin(author)
@@ -289,6 +298,7 @@ local function try_transaction(items, author, request)
     end
 
     if is_valid and not request.is_trial then
+        announcements.announce_here(placement.claim)
         recorder.commit(transaction)
     else
         box.rollback()
@@ -320,7 +330,8 @@ local function hold_groups(items, groups)
     end
 end
 
-local function restore_rows(request, hold_bucket)
+---@param placement UndoPlacement
+local function restore_rows(request, placement)
     write_gate.pass_or_raise({is_bulk = true})
     local schema_version = binding.schema_version()
     local items = {}
@@ -329,7 +340,7 @@ local function restore_rows(request, hold_bucket)
         -- Waits while the schema of the space is being changed. That can replace the catalog, so it is looked up again.
         local stored_name = spaces.catalog(request.hash).stored_names[requested.space]
         write_pause.wait(stored_name)
-        items[i] = prepare_item(requested, spaces.catalog(request.hash), hold_bucket)
+        items[i] = prepare_item(requested, spaces.catalog(request.hash), placement.hold_bucket)
         if items[i].rejection == nil and #items[i].space.author_fields > 0 then
             table.insert(items_with_authors, items[i])
         end
@@ -339,14 +350,14 @@ local function restore_rows(request, hold_bucket)
     local author = {box.session.user(), 'undo', request.skips_tasks and change_tasks.SKIPPED_DEPTH or nil}
     hold_groups(items, request.groups or {})
     -- The loop ends, because each failed transaction rejects at least one more item, and no item is readmitted twice.
-    while not try_transaction(items, author, request) do
+    while not try_transaction(items, author, request, placement) do
         readmit_without_authors(items_with_authors)
         hold_groups(items, request.groups or {})
         fiber.yield()
         write_gate.pass_or_raise()
         if binding.schema_version() ~= schema_version then
             -- A rebuild can have replaced the indexes that the items refer to.
-            return restore_rows(request, hold_bucket)
+            return restore_rows(request, placement)
         end
     end
 
@@ -359,6 +370,7 @@ end
 
 -- Restores `request.rows`, a list of RequestedRow. `request.hash` selects the version of config.yaml that the command has.
 -- Returns for each row null, or the rejection that keeps it as it is. With `request.is_trial`, it rolls back. Idempotent.
+-- If the findings are outdated (sharding/announcements.lua), all rows get that rejection.
 undo.apply = steps.writing_on_leader(function(request)
     local held_buckets = {}
 
@@ -375,9 +387,21 @@ undo.apply = steps.writing_on_leader(function(request)
         end
     end
 
-    local succeeded, result = pcall(fibers.finally, release_buckets, restore_rows, request, hold_bucket)
+    local announced = request.announced ~= nil and announcements.parse(request.announced, spaces.catalog(request.hash))
+    local function verify()
+        if announced then
+            announcements.verify(announced, held_buckets)
+        end
+    end
+
+    local placement = {hold_bucket = hold_bucket, claim = announced or announcements.new_claim(), verify = verify}
+    local succeeded, result = pcall(fibers.finally, release_buckets, restore_rows, request, placement)
+    local is_outdated = not succeeded and type(result) == 'table' and result.code == announcements.OUTDATED
+    announcements.finish(placement.claim, {is_decided = succeeded or is_outdated})
     if succeeded then
         return result
+    elseif is_outdated then
+        return fun.iter(request.rows):map(function() return {code = result.code} end):totable()
     elseif pending_constraints.is_refusal(result) then
         box.rollback()
         steps.refuse(steps.CODES.CONSTRAINT_PENDING, pending_reasons.complete(result).message)

@@ -1,6 +1,6 @@
 -- The version of the protocol between nodes, gateways and commands. src/tarantool/protocol-version.ts has the same numbers and words,
 -- and explains them.
-local protocol = {VERSION = 2, MINIMUM = 2}
+local protocol = {VERSION = 3, MINIMUM = 2}
 
 -- The release that has the minimum protocol.
 local PREVIOUS_RELEASE = '0.11.0'

@@ -1,4 +1,5 @@
 -- This replica set as a shard: decides when buckets may move, and reports them in the status.
+local announcements = require('records.sharding.announcements')
 local backfill = require('records.storage.backfill')
 local bucket_field = require('records.catalog.bucket_field')
 local bucket_states = require('records.catalog.bucket_states')
@@ -125,6 +126,7 @@ local function guard(old, new)
         error(('Bucket %d cannot move now: %s'):format(new[1], obstacle), 0)
     elseif old ~= nil and old[2] == 'receiving' and old[3] ~= nil and new[2] == 'active' then
         arrived[new[1]] = true
+        announcements.note_arrival(new[1])
     end
 end
 

@@ -4,6 +4,7 @@
 -- tells it, else that of its idempotency key. If the rows are on another shard than the key, that outcome is FORWARDED and
 -- names their bucket. Every retry then follows it there, even if it would now write other rows. The write of a task begins in the
 -- bucket of that task instead.
+local announcements = require('records.sharding.announcements')
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
 local fiber = require('fiber')
@@ -66,6 +67,49 @@ local function rejection_of(write, located, held)
     return {status = 'rejected', code = 'SEVERAL_SHARDS', row_buckets = located}
 end
 
+local function list_awaiting_children(write)
+    local children = {}
+    for _, target in ipairs(write.targets) do
+        if targets.awaits_distant_parent(target) then
+            table.insert(children, target)
+        end
+    end
+    return children
+end
+
+-- Adds the checks of sharding/announcements.lua to a write whose references can cross buckets.
+---@param write Write
+local function respect_announcements(write, held)
+    local announced, children = write.step.claim, list_awaiting_children(write)
+    if announced == nil and #children == 0 then
+        return
+    end
+    local claim, apply = announced or announcements.new_claim(), write.apply
+    local function verify()
+        if announced ~= nil then
+            announcements.verify(announced, held)
+        end
+    end
+
+    write.claim = claim
+    function write.apply()
+        -- Before the steps, so that a refused write uses up no ids.
+        verify()
+        local reply = apply()
+        if reply.status ~= 'ok' then
+            return reply
+        end
+        -- A child can have added its bucket to `held`.
+        verify()
+        for _, child in ipairs(children) do
+            local reference = child.write.reference
+            announcements.add_unannounced(claim, child.space.catalog.declared[reference.references], child.values[reference.number])
+        end
+        announcements.announce_here(claim)
+        return reply
+    end
+end
+
 -- Holds the buckets of a write, and adds them to the set `held`. Returns false if it must wait for a move, or go to another shard.
 local function place(request, write, held)
     local function hold(bucket)
@@ -101,6 +145,10 @@ local function place(request, write, held)
         target.write.bucket, target.write.held, target.write.hold = write.bucket, held, hold
         targets.prepare(target, finding_of(request, i), hold)
     end
+    local can_commit = request.dry_run == nil and not request.is_trial and not request.is_probe
+    if can_commit then
+        respect_announcements(write, held)
+    end
     return true
 end
 
@@ -134,6 +182,9 @@ function placement.run(request, write, run, replay)
     local done, reply = pcall(run_placed, request, write, held, run)
     running[write.id]:broadcast()
     running[write.id] = nil
+    if write.claim ~= nil then
+        announcements.finish(write.claim, {is_decided = done and reply.status ~= 'unknown'})
+    end
     for bucket in pairs(held) do
         buckets.release(bucket)
     end

@@ -48,6 +48,17 @@ local function follows_parent(target)
     return reference ~= nil and buckets.depends_on(space, reference)
 end
 
+--- True for a new child whose parent has no id yet, and can get another bucket than the child.
+function targets.awaits_distant_parent(target)
+    local space, reference = target.space, target.write.reference
+    if not target.is_new or reference == nil or target.values[reference.number] ~= nil then
+        return false
+    end
+    local parent = space.catalog.declared[reference.references]
+    local is_either_sharded = (space.sharding_key or parent.sharding_key) ~= nil
+    return is_either_sharded and not buckets.are_shared(space, reference, parent, parent.key[1])
+end
+
 -- True if the write depends on rows that other shards can have.
 function targets.involves_shards(target)
     local space = target.space

@@ -10,6 +10,7 @@
 -- call then holds the rows of all its reads. A write that would change their used fields is rolled back, and waits: write/turn_waits.lua.
 --
 -- Turns only prevent starvation. They need not survive a failover.
+local announcements = require('records.sharding.announcements')
 local clock = require('clock')
 local fiber = require('fiber')
 local held_rows = require('records.write.held_rows')
@@ -281,7 +282,8 @@ end
 ---@param write Write
 ---@param reply table
 function turns.finish(write, reply)
-    if reply.pending_turn then
+    -- The gateway sends these writes again at once.
+    if reply.pending_turn or reply.code == announcements.OUTDATED then
         return
     end
     local must_run_again = reply.code == 'READS_CHANGED' or reply.code == 'TURN_TAKEN'

@@ -1,6 +1,7 @@
 -- The operation `write`: one call is one synchronous transaction, which stores the change, the request id and the reply. A
 -- retry with the same id gets the stored reply, "ok" or "rejected", from this leader or the next. A late duplicate of a
 -- finished request therefore changes nothing.
+local announcements = require('records.sharding.announcements')
 local attempts = require('records.write.attempts')
 local authors = require('records.values.authors')
 local backlogs = require('records.tasks.backlogs')
@@ -40,7 +41,7 @@ local REQUEST = validation.set({
     -- Modes (write/modes.lua).
     'is_probe', 'is_trial', 'omits_rows', 'dry_run',
     -- Rules, constraints and sharding.
-    'access', 'authors', 'is_constrained', 'bucket', 'findings',
+    'access', 'authors', 'is_constrained', 'bucket', 'findings', 'announced',
     -- Custom code and tasks.
     'reads', 'used_fields', 'transaction', 'response', 'turn', 'open_run', 'closes_run', 'tasks', 'task_starts', 'traversal_id', 'batch_rows',
     -- Imports and restores.
@@ -88,6 +89,9 @@ local function parse(request)
     end
     if request.transaction then
         step.transaction = transactions.parse(request.transaction, step, step.catalog)
+    end
+    if request.announced ~= nil then
+        step.claim = announcements.parse(request.announced, step.catalog)
     end
     if request.dry_run ~= nil then
         dry_runs.check(request.dry_run, step.catalog)
