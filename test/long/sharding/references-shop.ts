@@ -76,7 +76,7 @@ export const operations = `
 
 /**
  * Lets a test delay a write or an undo on its node, after its sender has read the other shards. While `gate.is_armed`, the next
- * such request waits until `gate.is_holding` is false. `gate.outcome` is then its final code, or 'ok'.
+ * such request waits until `gate.is_holding` is false. `gate.outcome` is the final code of the last write of a task, or 'ok'.
  */
 export const installGate = `
   local fiber = require('fiber')
@@ -90,7 +90,7 @@ export const installGate = `
       -- A request without a token is refused in any case.
       local lacks_token = request.announced ~= nil and request.announced.token == nil
       if gate.is_armed and not lacks_token and not request.is_trial then
-          gate.is_armed, gate.is_holding, gate.id, gate.outcome = false, true, request.request_id, nil
+          gate.is_armed, gate.is_holding = false, true
           while gate.is_holding do fiber.sleep(0.001) end
       end
   end
@@ -106,7 +106,7 @@ export const installGate = `
           pass(request)
       end
       local reply = serve(request)
-      if request.request_id == gate.id and not IS_REPEATED[reply.code] then
+      if request.findings ~= nil and request.tasks ~= nil and not IS_REPEATED[reply.code] then
           gate.outcome = reply.code or reply.status
       end
       return reply

@@ -42,6 +42,11 @@ function drawIds(): Ids {
   return { order: lastId + 5, customer: lastId + 20 };
 }
 
+function drawUuidIn(bucket: number): string {
+  const uuid = randomUUID();
+  return hashToBucket(uuid, bucketCount) === bucket ? uuid : drawUuidIn(bucket);
+}
+
 /** Resolves to `ok`, or to the code of the error. */
 async function attempt(gateway: TestGateway, fields: string, directive = ''): Promise<string> {
   try {
@@ -77,9 +82,11 @@ async function undoLastChange(space: 'order' | 'customer', id: number): Promise<
   return runCommand('undo', `${space}s`, '--transaction', transaction, '--apply');
 }
 
-async function runTask(name: string, ids: Ids): Promise<string> {
+/** Stores the task in the bucket of the row that it writes, so that its write is not forwarded. */
+async function runTask(name: string, ids: Ids, rowId: number): Promise<string> {
   await onAllShards('gate.outcome = nil');
-  await attempt(slow, custom(name, ids));
+  const key = drawUuidIn((rowId % bucketCount) + 1);
+  await prepare(`${name}(order: ${ids.order}, customer: ${ids.customer}, idempotencyKey: "${key}")`);
   const findOutcome = async () => (await onAllShards('return gate.outcome')).find(Boolean);
   return String(await waitFor('the task has ended', findOutcome, patience));
 }
@@ -133,7 +140,7 @@ const waysToRefer: readonly Way[] = [
   },
   { name: '@transaction', start: (ids) => attempt(slow, addOrder(ids), '@transaction') },
   { name: 'custom code', start: (ids) => attempt(slow, custom('place', ids)) },
-  { name: 'a task', start: (ids) => runTask('placeLater', ids) },
+  { name: 'a task', start: (ids) => runTask('placeLater', ids, ids.order) },
   {
     name: 'an import',
     async start({ order, customer }) {
@@ -159,7 +166,7 @@ const waysToRemove: readonly Way[] = [
   },
   { name: '@transaction', start: (ids) => attempt(slow, removeCustomer(ids), '@transaction') },
   { name: 'custom code', start: (ids) => attempt(slow, custom('dismiss', ids)) },
-  { name: 'a task for the rows of a filter', start: (ids) => runTask('dismissLater', ids) },
+  { name: 'a task for the rows of a filter', start: (ids) => runTask('dismissLater', ids, ids.customer) },
   {
     name: 'an undo',
     start: ({ customer }) => undoLastChange('customer', customer),
@@ -248,8 +255,8 @@ test('a reference within one bucket is not announced', async () => {
   const { order } = drawIds();
   const callsBefore = await sumOf('announced_calls');
   await prepare(field('addOrder', `id: ${order}`));
-  await prepare(field('addItem', `orderId: ${order} line: 1`));
-  await prepare(field('removeItem', `id: { orderId: ${order} line: 1 }`));
+  const added = await prepare(`addItem(input: { orderId: ${order} line: 1 }) { item { id } }`);
+  await prepare(field('removeItem', `id: ${JSON.stringify(Object(added).addItem.item.id)}`));
   await prepare(field('removeOrder', `id: ${order}`));
   expect(await sumOf('announced_calls')).toBe(callsBefore);
 });
@@ -283,11 +290,7 @@ test(
 );
 
 test('a write that follows its bucket cannot refer to a row that was removed before the move', async () => {
-  const drawShop = (): string => {
-    const id = randomUUID();
-    return hashToBucket(id, bucketCount) === 9 ? id : drawShop();
-  };
-  const shop = drawShop();
+  const shop = drawUuidIn(9);
   await prepare(field('addShop', `id: "${shop}"`));
   const result = await delay(
     // An id is the same in upper case.
