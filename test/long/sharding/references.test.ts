@@ -87,8 +87,9 @@ async function runTask(name: string, ids: Ids, rowId: number): Promise<string> {
   await onAllShards('gate.outcome = nil');
   const key = drawUuidIn((rowId % bucketCount) + 1);
   await prepare(`${name}(order: ${ids.order}, customer: ${ids.customer}, idempotencyKey: "${key}")`);
-  const findOutcome = async () => (await onAllShards('return gate.outcome')).find(Boolean);
-  return String(await waitFor('the task has ended', findOutcome, patience));
+  const findOutcome = async () =>
+    (await onAllShards('return gate.outcome')).find((outcome) => typeof outcome === 'string');
+  return waitFor('the task has ended', findOutcome, patience);
 }
 
 /** Starts a write, delays it on its node while `overtake` runs, and resolves to its result. */

@@ -2,7 +2,7 @@
 --
 -- A call has one argument: a map, whose key `op` names the operation. A stored function is only the unit of privileges. It serves the
 -- operations that are listed under its name, and replicaset/default_options.lua says which users may call it.
-local announcements = require('records.sharding.announcements')
+local announcements = require('records.write.announcements')
 local batches = require('records.read.batches')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local changes = require('records.read.changes')

@@ -32,7 +32,7 @@ import type { StoredValue } from '../../values/stored-value.js';
  * refused, so each was announced before the other had its token. But each had its token before it was announced: a contradiction.
  *
  * Nothing is locked, and no clock takes part, so a sender that dies leaves nothing to clean up. Writes that refer to the same row do not
- * affect each other. records/sharding/announcements.lua is the part of the leader.
+ * affect each other. records/write/announcements.lua is the part of the leader.
  */
 
 /** A row that a write refers to, or removes. */

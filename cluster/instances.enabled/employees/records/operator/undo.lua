@@ -1,6 +1,6 @@
 -- The step of `employee-gateway undo`, which src/admin/history/undo-plan.ts has planned: gives rows the values that they had
 -- before an entry of the change log. A removed row is restored byte for byte, also with fields that are not declared.
-local announcements = require('records.sharding.announcements')
+local announcements = require('records.write.announcements')
 local authors = require('records.values.authors')
 local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
@@ -69,7 +69,7 @@ local IN_MEMTX = false
 
 ---@class UndoPlacement What an undo needs with sharding. Without sharding, it has no effect.
 ---@field hold_bucket fun(bucket: integer): true? As for prepare_item().
----@field claim Claim
+---@field claim RowClaim
 ---@field verify fun() Raises like announcements.verify().
 
 -- Returns `wanted`, `expected` and `fields` of an UndoItem, with the primary key. Nil if the log lacks one of the changes.
@@ -370,7 +370,7 @@ end
 
 -- Restores `request.rows`, a list of RequestedRow. `request.hash` selects the version of config.yaml that the command has.
 -- Returns for each row null, or the rejection that keeps it as it is. With `request.is_trial`, it rolls back. Idempotent.
--- If the findings are outdated (sharding/announcements.lua), all rows get that rejection.
+-- If the findings are outdated (write/announcements.lua), all rows get that rejection.
 undo.apply = steps.writing_on_leader(function(request)
     local held_buckets = {}
 

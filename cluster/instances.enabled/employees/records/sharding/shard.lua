@@ -1,5 +1,5 @@
 -- This replica set as a shard: decides when buckets may move, and reports them in the status.
-local announcements = require('records.sharding.announcements')
+local announcements = require('records.write.announcements')
 local backfill = require('records.storage.backfill')
 local bucket_field = require('records.catalog.bucket_field')
 local bucket_states = require('records.catalog.bucket_states')

@@ -22,7 +22,7 @@ local modes = {}
 ---@field stage string? How far the current attempt has come.
 ---@field is_verified boolean? True once an attempt has verified the reads of code. A stored outcome is returned without that.
 ---@field bucket integer? Set by write/placement.lua.
----@field claim Claim? Set by write/placement.lua if a reference of the write can cross buckets.
+---@field claim RowClaim? Set by write/placement.lua if a reference of the write can cross buckets.
 
 ---@class WriteMode
 ---@field apply fun(write: Write): table

@@ -4,7 +4,7 @@
 -- tells it, else that of its idempotency key. If the rows are on another shard than the key, that outcome is FORWARDED and
 -- names their bucket. Every retry then follows it there, even if it would now write other rows. The write of a task begins in the
 -- bucket of that task instead.
-local announcements = require('records.sharding.announcements')
+local announcements = require('records.write.announcements')
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
 local fiber = require('fiber')
@@ -77,7 +77,7 @@ local function list_awaiting_children(write)
     return children
 end
 
--- Adds the checks of sharding/announcements.lua to a write whose references can cross buckets.
+-- Adds the checks of write/announcements.lua to a write whose references can cross buckets.
 ---@param write Write
 local function respect_announcements(write, held)
     local announced, children = write.step.claim, list_awaiting_children(write)

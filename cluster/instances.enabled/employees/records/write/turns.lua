@@ -10,7 +10,7 @@
 -- call then holds the rows of all its reads. A write that would change their used fields is rolled back, and waits: write/turn_waits.lua.
 --
 -- Turns only prevent starvation. They need not survive a failover.
-local announcements = require('records.sharding.announcements')
+local announcements = require('records.write.announcements')
 local clock = require('clock')
 local fiber = require('fiber')
 local held_rows = require('records.write.held_rows')

@@ -1,7 +1,7 @@
 -- The operation `write`: one call is one synchronous transaction, which stores the change, the request id and the reply. A
 -- retry with the same id gets the stored reply, "ok" or "rejected", from this leader or the next. A late duplicate of a
 -- finished request therefore changes nothing.
-local announcements = require('records.sharding.announcements')
+local announcements = require('records.write.announcements')
 local attempts = require('records.write.attempts')
 local authors = require('records.values.authors')
 local backlogs = require('records.tasks.backlogs')

@@ -21,20 +21,20 @@ local announcements = {
 ---@alias RowSet table<integer, true> By hash_row().
 ---@alias AnnouncementKind 'references'|'removals'
 
----@class Token
+---@class AnnouncementToken
 ---@field leader string
 ---@field number integer
 
 ---@class Announced What a write has announced to other shards, as its sender gives it.
 ---@field references {space: string, id: any}[] The rows to which it stores a reference.
 ---@field removals {space: string, id: any}[] The rows that it removes.
----@field token Token? Of the shard that gets the write, from before the announcement.
+---@field token AnnouncementToken? Of the shard that gets the write, from before the announcement.
 
----@class Claim The rows of one write.
+---@class RowClaim The rows of one write.
 ---@field references RowSet
 ---@field removals RowSet
 ---@field unannounced RowSet The referenced rows that only this shard knows of. The write itself adds or removes them.
----@field token Token?
+---@field token AnnouncementToken?
 
 ---@class AnnouncedRows The rows of one kind, in two generations. Each maps the hash of a row to the number of its latest announcement.
 ---@field current table<integer, integer>
@@ -42,7 +42,7 @@ local announcements = {
 ---@field previous table<integer, integer>
 ---@field previous_until integer The highest number in `previous`.
 ---@field forgotten_until integer Announcements up to this number can be missing.
----@field running table<Claim, true> The writes of this kind that have passed verify(), and have not ended.
+---@field running table<RowClaim, true> The writes of this kind that have passed verify(), and have not ended.
 
 local CALL_KEYS = validation.set({'op', 'hash', 'references', 'removals'})
 local ANNOUNCED_KEYS = validation.set({'references', 'removals', 'token'})
@@ -95,7 +95,7 @@ local function parse_rows(given, catalog)
     return rows
 end
 
----@return Claim
+---@return RowClaim
 local function parse_claim(given, catalog)
     local references, removals = parse_rows(given.references, catalog), parse_rows(given.removals, catalog)
     local unannounced = {}
@@ -109,7 +109,7 @@ end
 
 --- Parses the key `announced` of a write or an undo. Aborts like validation.refuse().
 ---@param given Announced
----@return Claim
+---@return RowClaim
 function announcements.parse(given, catalog)
     validation.check_keys(given, ANNOUNCED_KEYS, 'what a write has announced')
     return parse_claim(given, catalog)
@@ -149,7 +149,7 @@ function announcements.note_arrival(bucket)
     arrivals[bucket] = last_number
 end
 
----@param claim Claim
+---@param claim RowClaim
 ---@param held table<integer, true>
 local function is_outdated(claim, held)
     local token = claim.token
@@ -161,12 +161,13 @@ local function is_outdated(claim, held)
             return true
         end
     end
-    return has_any_after(by_kind.removals, claim.references, token.number) or has_any_after(by_kind.references, claim.removals, token.number)
+    return has_any_after(by_kind.removals, claim.references, token.number)
+        or has_any_after(by_kind.references, claim.removals, token.number)
 end
 
 --- Raises a rejection if the opposite of a write can have been announced since its token. Otherwise later announcements wait until
 --- finish(). Each attempt at the transaction must call this.
----@param claim Claim
+---@param claim RowClaim
 ---@param held table<integer, true> The buckets of the write.
 function announcements.verify(claim, held)
     if is_outdated(claim, held) then
@@ -178,20 +179,20 @@ function announcements.verify(claim, held)
 end
 
 --- Returns the claim of a write that has announced nothing.
----@return Claim
+---@return RowClaim
 function announcements.new_claim()
     return {references = {}, removals = {}, unannounced = {}}
 end
 
 --- Adds a reference to a row whose id the write has just generated.
----@param claim Claim
+---@param claim RowClaim
 function announcements.add_unannounced(claim, space, stored_id)
     claim.unannounced[hash_row(space, stored_id)] = true
 end
 
 --- Announces, just before the commit, the references that the sender of a write could not. Their targets are on this shard, but the
 --- bucket of a referring row can move away before a removal that has not found that row is applied.
----@param claim Claim
+---@param claim RowClaim
 function announcements.announce_here(claim)
     if next(claim.unannounced) ~= nil then
         remember(by_kind.references, claim.unannounced)
@@ -200,7 +201,7 @@ function announcements.announce_here(claim)
 end
 
 --- Lets the announcements go on that wait for a write.
----@param claim Claim
+---@param claim RowClaim
 ---@param ending {is_decided: boolean} False if the transaction can still commit.
 function announcements.finish(claim, ending)
     by_kind.references.running[claim], by_kind.removals.running[claim] = nil, nil
@@ -222,8 +223,8 @@ local function intersects(rows, other)
 end
 
 -- Returns the running writes that do the opposite of an announcement to one of its rows.
----@param announcement Claim
----@return Claim[]
+---@param announcement RowClaim
+---@return RowClaim[]
 local function list_opposite_writes(announcement)
     local found = {}
     for kind, opposite in pairs(OPPOSITE) do
@@ -238,7 +239,7 @@ local function list_opposite_writes(announcement)
 end
 
 -- Returns the reply and the writes to wait for. Nil on a node that was deposed while it has waited for its peers.
----@param announcement Claim
+---@param announcement RowClaim
 local function accept(announcement)
     if not leadership.may_write() then
         return nil
@@ -250,7 +251,7 @@ local function accept(announcement)
 end
 
 -- Returns false at the timeout.
----@param claims Claim[]
+---@param claims RowClaim[]
 local function wait_for_writes(claims)
     local deadline = clock.monotonic() + WAIT_TIMEOUT
     for _, claim in ipairs(claims) do
