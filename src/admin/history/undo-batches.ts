@@ -103,12 +103,13 @@ export async function sendBatch(
   const startedAt = clock.now();
   const retryOptions = { deadlineAt: startedAt + announceTimeoutMs, signal: source.signal };
   const shardName = findShard(batch, nodes.shards).name;
+  const hasRemovals = batch.some(({ wanted }) => wanted === null);
 
   for (let retries = 0; ; retries += 1) {
     const rejections = await tryBatch(batch, cluster, options);
     const isOutdated = rejections.values().some(({ code }) => code === outdatedFindingsCode);
     if (!isOutdated || announcer === null) return rejections;
-    await announcer.prepareRetry({ shardName, retries, startedAt }, retryOptions);
+    await announcer.prepareRetry({ shardName, retries, startedAt, hasRemovals }, retryOptions);
   }
 }
 

@@ -58,10 +58,21 @@ interface Refusal {
   readonly retries: number;
   /** Monotonic milliseconds. */
   readonly startedAt: number;
+  readonly hasRemovals: boolean;
 }
 
-/** Two opposite writes can refuse each other. A random pause that soon exceeds their three calls lets one of them pass. */
-const backoffLimits = { firstMs: 4, maxMs: 100 };
+const backoffLimits = { firstMs: 1, maxMs: 50 };
+/** Far longer than the attempt of a write, and far shorter than its deadline. */
+const maxRemovalPauseMs = 250;
+
+/**
+ * Two opposite writes can refuse each other, so the removal gives way. It waits for two to three times as long as it has taken so far,
+ * which is enough for an attempt of the other write.
+ */
+function choosePauseMs({ retries, startedAt, hasRemovals }: Refusal, now: number): number {
+  if (hasRemovals) return Math.min(now - startedAt, maxRemovalPauseMs / 3) * (2 + Math.random());
+  return retries === 0 ? 0 : chooseBackoffMs(retries - 1, backoffLimits);
+}
 
 const tokenRequest: AnnounceRequest = { op: 'announce', hash: undefined, references: [], removals: [] };
 
@@ -101,13 +112,12 @@ export class Announcer {
    * has no time left.
    */
   async prepareRetry(refusal: Refusal, options: ReplicaSetRequestOptions): Promise<void> {
-    const { shardName, retries } = refusal;
-    // Most first refusals are only due to an old token.
-    const pauseMs = retries === 0 ? 0 : chooseBackoffMs(retries - 1, backoffLimits);
-    if (this.#clock.now() + pauseMs >= options.deadlineAt) throw this.#createUnavailableError(refusal);
+    const now = this.#clock.now();
+    const pauseMs = choosePauseMs(refusal, now);
+    if (now + pauseMs >= options.deadlineAt) throw this.#createUnavailableError(refusal);
     if (pauseMs > 0) await sleep(pauseMs);
 
-    const shard = this.#router.shards.all.find(({ name }) => name === shardName);
+    const shard = this.#router.shards.all.find(({ name }) => name === refusal.shardName);
     if (shard === undefined) return;
     await this.#send(shard, tokenRequest, options).catch(this.#router.ignoreIfRemoved(shard));
   }

@@ -93,7 +93,9 @@ export class ShardedWrites {
       const reply = await this.#prepareAndSend(request, write, options);
       if (!isRejected(reply, outdatedFindingsCode)) return reply;
       // The node has found no outcome, and refuses late copies of this request too. So no attempt was or will be applied.
-      await this.#announcer.prepareRetry({ shardName: String(reply['shard']), retries, startedAt }, options);
+      const hasRemovals = write.steps.some(({ kind }) => kind === 'remove');
+      const refusal = { shardName: String(reply['shard']), retries, startedAt, hasRemovals };
+      await this.#announcer.prepareRetry(refusal, options);
     }
   }
 
