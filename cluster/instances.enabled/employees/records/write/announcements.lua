@@ -89,8 +89,9 @@ local function parse_rows(given, catalog)
         local space = catalog.declared[catalog.stored_names[row.space]]
         if space == nil then
             validation.refuse('the space %s', row.space)
+        else
+            rows[hash_row(space, space.key[1].type.parse(row.id))] = true
         end
-        rows[hash_row(space, space.key[1].type.parse(row.id))] = true
     end
     return rows
 end
