@@ -1,11 +1,11 @@
 import { probeSource, type TaskProbe } from '../support/task-probe.js';
 
-/** The operations with which a release has stored its tasks. Later versions must run the tasks with the same code. */
+/** The operations with which a release has stored its tasks. Later versions must run the tasks with the same code, after its upgrade steps. */
 export const taskOperations = `
 import { mutation, t, task } from 'employee-gateway';
 ${probeSource}
 
-export const raise = task({ args: { id: t.id, reason: t.string }, writes: ['employees'] }, async (args, db, run) => {
+export const raise = task({ args: { id: t.id, reason: t.string }, as: 'task', writes: ['employees'] }, async (args, db, run) => {
   await probe('raise', args, run);
   db.employees.update(args.id, { salary: 6000 });
 });

@@ -1,3 +1,4 @@
+import { parse, stringify } from 'yaml';
 import { asObject } from '../../src/base/json.js';
 import { parseDeclaration } from '../../src/records/declaration/declaration.js';
 import { addMissingRules } from '../../src/records/declaration/missing-rules.js';
@@ -7,7 +8,8 @@ import { addMissingRules } from '../../src/records/declaration/missing-rules.js'
  * invalid declaration stays unchanged.
  */
 export function withOpenSpaces<Declaration>(given: Declaration): Declaration {
-  const declaration = asObject(given);
+  // As config.yaml has it: without the keys that are undefined.
+  const declaration = asObject(parse(stringify(given)));
   const { spaces, problems } = parseDeclaration(declaration);
   if (problems.length > 0) return given;
 
@@ -18,7 +20,7 @@ export function withOpenSpaces<Declaration>(given: Declaration): Declaration {
 
   const entries = incompleteSpaces.map(({ name, missingRules }) => {
     const openRules = Object.fromEntries(missingRules.map(({ kind }) => [kind, true]));
-    return [name, { ...asObject(declaration[name]), ...openRules }];
+    return [name, { ...asObject(asObject(given)[name]), ...openRules }];
   });
   return { ...given, ...Object.fromEntries(entries) };
 }

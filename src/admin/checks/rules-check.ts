@@ -7,6 +7,7 @@ import { decideRule } from '../../records/model/rule.js';
 import { summarizeRuleMistakes } from '../../records/model/rule-mistakes.js';
 import {
   combineSpaceRules,
+  hasRestrictingRule,
   listDeclaredSpaces,
   listInputFields,
   type Space,
@@ -47,7 +48,7 @@ function warnOfBypassedRules({ settings, cluster }: Configuration): readonly Che
   const mode = decideAccessMode(settings);
   if (mode === 'token-required' || mode === 'visitors-only' || servesVisitors(settings, cluster)) return [];
   const restrictedSpaces = listDeclaredSpaces(cluster.spaces).filter(
-    ({ hasRules, rules }) => hasRules && [...rules.values()].some((rule) => rule !== true),
+    (space) => space.hasRules && hasRestrictingRule(space),
   );
   if (restrictedSpaces.length === 0) return [];
 

@@ -1,9 +1,9 @@
-import type { Space } from '../../records/model/space.js';
+import { hasRestrictingRule, type Space } from '../../records/model/space.js';
 import type { TaskKind } from './task-kind.js';
 
-const restrictsAccess = ({ rules, fields }: Space): boolean =>
-  rules.values().some((rule) => rule !== true) ||
-  fields.some(({ permission, preset }) => permission !== null || preset !== null);
+const restrictsAccess = (space: Space): boolean =>
+  hasRestrictingRule(space) ||
+  space.fields.some(({ permission, preset }) => permission !== null || preset !== null);
 
 /** Changes and schedules make their tasks without a caller. */
 const canBeEnqueued = ({ on, times }: TaskKind): boolean => on === undefined && times === undefined;

@@ -3,7 +3,7 @@ import { toProjectDate } from '../../base/clock.js';
 import { createGenerator, type ClosableGenerator } from '../../base/closable-generator.js';
 import type { RecordContext } from '../context.js';
 import { toReadPermission } from '../model/permissions.js';
-import type { Space } from '../model/space.js';
+import { hasHidingRule, type Space } from '../model/space.js';
 import { computeFilterArgumentCost } from '../query/filter-cost.js';
 import { parseFilter } from '../query/parse-filter.js';
 import {
@@ -115,10 +115,13 @@ export const defineChangeKind = (names: FeatureContext['names']): GeneratedType 
 });
 
 function defineChange(
-  { names, hasRules }: Space,
+  space: Space,
   { changeType, kindType }: { changeType: string; kindType: string },
 ): GeneratedType {
-  const rulesNote = hasRules ? ', and for REMOVED if row-level rules can hide rows from the client' : '';
+  const { names } = space;
+  const rulesNote = hasHidingRule(space)
+    ? ', and for REMOVED if row-level rules can hide rows from the client'
+    : '';
   const generate = () => ({
     definitions: `
       "Pass it as \`after\` to resume after this change, on any gateway."

@@ -322,6 +322,9 @@ export function findRulePath({ name, rules }: Space, kind: RuleKind): string | n
   return rules.has(path) ? path : null;
 }
 
+/** False if each rule of a space and of its fields is `true`, or if it has none. */
+export const hasRestrictingRule = ({ rules }: Space): boolean => rules.values().some((rule) => rule !== true);
+
 /** False if a space has no `read` rule, or the rule `true`. */
 export const hasHidingRule = (space: Space): boolean =>
   (space.rules.get(findRulePath(space, 'read') ?? '') ?? true) !== true;

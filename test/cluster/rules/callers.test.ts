@@ -162,11 +162,9 @@ test("own operations have the rules and the claims of their caller, unless they 
 });
 
 test('a node with rules refuses a gateway without them', async () => {
-  const entries = Object.entries(spaces).map(([name, space]) => [
-    name,
-    name === 'articles' ? space : { ...space, read: undefined, write: undefined },
-  ]);
-  const path = await configWith(cluster(), Object.fromEntries(entries));
+  const omitRulesAndPresets = (key: string, value: unknown) =>
+    ['read', 'write'].includes(key) || (key === 'default' && typeof value === 'object') ? undefined : value;
+  const path = await configWith(cluster(), JSON.parse(JSON.stringify(spaces, omitRulesAndPresets)));
   const older = await startWithTokens(cluster(), { CLUSTER_CONFIG: path });
   onTestFinished(() => older.stop());
   const caller = await older.as({});

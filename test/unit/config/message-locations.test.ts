@@ -74,7 +74,9 @@ test.each(['\n', '\r\n', '\r'])(
 
 test('a warning that has moved to another line is the same warning', () => {
   const text = buildConfig('type: integer', 'write: { owner: true }');
-  expect(omitLine(getMessages(`\n${text}`))).toBe(omitLine(getMessages(text)));
+  const listWarnings = (config: string) => parseClusterConfig('config.yaml', config).warnings;
+  expect(listWarnings(`\n${text}`)).not.toEqual(listWarnings(text));
+  expect(listWarnings(`\n${text}`).map(omitLine)).toEqual(listWarnings(text).map(omitLine));
 });
 
 test('any unknown key is found on its line', async () => {

@@ -84,7 +84,22 @@ describe('the table lacks no way', () => {
     const usedPaths = requests.flatMap((request) => (request.kind === 'http' ? request.path : []));
     const isUsed = (path: string) =>
       path.startsWith('/graphql') || usedPaths.some((used) => used.split('/')[1] === path.split('/')[1]);
-    expect([...servedPaths].filter((path) => !isUsed(path)).toSorted()).toEqual([]);
+    expect([...servedPaths].filter((path) => !isUsed(path)).toSorted()).toEqual([
+      // Pages, the schema and the state of the cluster.
+      '/',
+      '/livez',
+      // Needs cluster:manage, and has no values of variables.
+      '/operations.json',
+      '/pages/*',
+      '/readyz',
+      '/readyz/accepting',
+      '/schema.graphql',
+      '/spaces.json',
+      '/startupz',
+      // Needs cluster:manage.
+      '/tasks.json',
+      '/write-status.json',
+    ]);
   });
 
   test('of custom code', async () => {
