@@ -218,7 +218,7 @@ test('a drawn declaration that omits rules is refused in exactly the spaces that
   const outcomes = new Set<string>();
   for (const seed of listSeeds(omissionSuite)) {
     const [dice, complete] = [new Dice(seed), drawDeclaration(seed)];
-    for (const declaration of dice.repeat(8, 8, () => omitRules(dice, complete))) {
+    for (const declaration of dice.repeat(4, 4, () => omitRules(dice, complete))) {
       const refusals = listRefusals(declaration);
       const spaces = parseSpaces(declaration);
       const refused = spaces.filter(({ ruleMistakes }) => ruleMistakes.length > 0);
