@@ -6,6 +6,7 @@ import { type NodeProcess, startNode } from '../../src/local/node-process.js';
 import { findParentDeathWrapper } from '../../src/local/parent-death-signal.js';
 import { bundledProgram } from './bundled-program.js';
 import { findFreePorts } from './free-ports.js';
+import { withOpenSpaces } from './open-spaces.js';
 import { sectionOf } from './private-config.js';
 import { waitFor } from './wait-for.js';
 
@@ -86,7 +87,8 @@ export async function runToEnd(project: Project, args: Arguments): Promise<void>
 export async function releaseSpaces(project: Project, spaces: object): Promise<void> {
   const { configPath } = project;
   const config: Record<string, unknown> = parse(await readFile(configPath, 'utf8'));
-  Object.assign(sectionOf(config, 'roles_cfg', 'roles.records', 'spaces'), spaces);
+  const role = sectionOf(config, 'roles_cfg', 'roles.records');
+  role['spaces'] = withOpenSpaces({ ...sectionOf(role, 'spaces'), ...spaces });
   // The gateways watch the file, and must not find it empty.
   await writeFile(`${configPath}~`, stringify(config, { aliasDuplicateObjects: false }));
   await rename(`${configPath}~`, configPath);

@@ -7,7 +7,6 @@ import { decideRule } from '../../records/model/rule.js';
 import { summarizeRuleMistakes } from '../../records/model/rule-mistakes.js';
 import {
   combineSpaceRules,
-  hasRestrictingRule,
   listDeclaredSpaces,
   listInputFields,
   type Space,
@@ -48,7 +47,7 @@ function warnOfBypassedRules({ settings, cluster }: Configuration): readonly Che
   const mode = decideAccessMode(settings);
   if (mode === 'token-required' || mode === 'visitors-only' || servesVisitors(settings, cluster)) return [];
   const restrictedSpaces = listDeclaredSpaces(cluster.spaces).filter(
-    (space) => space.hasRules && hasRestrictingRule(space),
+    (space) => space.hasRules && space.isRestricted,
   );
   if (restrictedSpaces.length === 0) return [];
 

@@ -1,9 +1,8 @@
-import { hasRestrictingRule, type Space } from '../../records/model/space.js';
+import type { Space } from '../../records/model/space.js';
 import type { TaskKind } from './task-kind.js';
 
 const restrictsAccess = (space: Space): boolean =>
-  hasRestrictingRule(space) ||
-  space.fields.some(({ permission, preset }) => permission !== null || preset !== null);
+  space.isRestricted || space.fields.some(({ permission, preset }) => permission !== null || preset !== null);
 
 /** Changes and schedules make their tasks without a caller. */
 const canBeEnqueued = ({ on, times }: TaskKind): boolean => on === undefined && times === undefined;

@@ -1,4 +1,4 @@
-import { hasRestrictingRule, type SpaceField } from '../../records/model/space.js';
+import type { SpaceField } from '../../records/model/space.js';
 import type { TypeName } from '../../records/values/field-types.js';
 import { exceedsScale } from '../../records/values/scale.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
@@ -53,7 +53,7 @@ export class TrialSelection {
     this.#plan = plan;
     // In an empty space, the file alone decides whether its rows form a tree. A scale concerns one value.
     const hasConstraints = space.constraints.some(({ kind }) => kind !== 'tree' && kind !== 'scale');
-    this.#triesAllRows = !isEmpty || space.isExisting || hasRestrictingRule(space) || hasConstraints;
+    this.#triesAllRows = !isEmpty || space.isExisting || space.isRestricted || hasConstraints;
     this.#columns = space.fields
       .filter(({ type, references }) => references !== null || !portableTypes.has(type))
       .map((field) => ({ field, hasPassed: false, knownIds: new Set() }));

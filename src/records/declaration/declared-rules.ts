@@ -161,7 +161,9 @@ function addRulesToSpace(
   }
 
   const hasRules = declaresRule(entry) || fieldEntries.some(declaresRule);
-  return { ...space, rules, ruleLabels, updateCases, hasRules, ruleMistakes: [...new Set(mistakes)] };
+  const isRestricted = rules.values().some((rule) => rule !== true);
+  const ruleMistakes = [...new Set(mistakes)];
+  return { ...space, rules, ruleLabels, updateCases, hasRules, isRestricted, ruleMistakes };
 }
 
 /** Checks the keys of `rules`, which can have no value. */

@@ -117,6 +117,7 @@ export function parseSpace(
     rules: new Map(),
     ruleLabels: new Map(),
     hasRules: false,
+    isRestricted: false,
     ruleMistakes: [],
     missingRules: [],
     updateCases: null,

@@ -170,6 +170,8 @@ export interface Space {
    * shows that it applies rules. A field's `read: { permission }` counts as a rule here, although it is kept in `SpaceField.permission`.
    */
   readonly hasRules: boolean;
+  /** True if any entry of `rules` is not `true`. Otherwise reads and imports work as fast as without rules. */
+  readonly isRestricted: boolean;
   /** Messages about invalid rules, each beginning with the rule's path. If there are any, access to the space is refused. */
   readonly ruleMistakes: readonly string[];
   /** The rules that the space needs, but lacks. Each also has an entry in `ruleMistakes`. */
@@ -321,9 +323,6 @@ export function findRulePath({ name, rules }: Space, kind: RuleKind): string | n
   const path = `spaces.${name}.${kind}`;
   return rules.has(path) ? path : null;
 }
-
-/** False if each rule of a space and of its fields is `true`, or if it has none. */
-export const hasRestrictingRule = ({ rules }: Space): boolean => rules.values().some((rule) => rule !== true);
 
 /** False if a space has no `read` rule, or the rule `true`. */
 export const hasHidingRule = (space: Space): boolean =>

@@ -3,7 +3,7 @@ import type { Id } from '../model/ids.js';
 import { isDerived, type Space } from '../model/space.js';
 import type { DerivedDefinition } from '../query/derived-definitions.js';
 import { defineDerivedFields } from '../query/derived-reads.js';
-import { needsBudget, type RowFilter } from '../query/filter.js';
+import { everyRow, needsBudget, type RowFilter } from '../query/filter.js';
 import type { RowSortKey } from '../query/order.js';
 import type { Assurance } from '../query/read-mode.js';
 import type { Read } from '../query/read.js';
@@ -116,8 +116,14 @@ export function buildDerivedKeys(read: Read): Pick<NodeListRequest, 'derived' | 
   return selectsDerived ? { derived, select: fields.map(({ name }) => name) } : { derived };
 }
 
+/** The read of a space whose rules are all `true` has no rule, but the node wants the key. */
+function buildAccessKey({ space, rule }: Read): { readonly access: RowFilter } | null {
+  if (rule !== undefined) return { access: rule };
+  return space.hasRules && !space.isRestricted ? { access: everyRow } : null;
+}
+
 export function buildPageRequest(read: Read<'page'>): NodePageRequest {
-  const { space, filter, rule, order, descending, after, before, limit, offset, dependencies: logs } = read;
+  const { space, filter, order, descending, after, before, limit, offset, dependencies: logs } = read;
   const thenBy = order.thenBy?.map(({ field, isReversed }) => ({
     field: field.name,
     descending: descending !== isReversed,
@@ -137,7 +143,7 @@ export function buildPageRequest(read: Read<'page'>): NodePageRequest {
     before,
     limit,
     ...(offset !== undefined && { offset }),
-    ...(rule && { access: rule }),
+    ...buildAccessKey(read),
     ...(read.viewpoint && buildDerivedKeys(read)),
     ...(hasLogs && { logs }),
     ...(canBeExpensive && { budget: fullBudget }),
@@ -149,7 +155,7 @@ export const buildCountRequest = (read: Read<'count' | 'groups'>): CountRequest 
   filter: read.filter,
   after: null,
   ...(read.viewpoint && buildDerivedKeys(read)),
-  ...(read.rule && { access: read.rule }),
+  ...buildAccessKey(read),
   ...(needsBudget(read.space, read.filter) && { budget: fullBudget }),
   ...(read.kind === 'groups' && { groups: buildGroupsRequest(read.grouping) }),
 });

@@ -231,7 +231,7 @@ export class Access implements Viewpoint {
     const parent = findParent(requested);
     const read =
       parent === null ? this.#restrictOwnFilter(requested) : this.#restrictSharedFilter(requested, parent);
-    if (!space.hasRules) return read;
+    if (!space.isRestricted) return read;
 
     if (read.kind === 'groups')
       return { ...read, ...this.#getRestriction(space), grouping: this.#maskGrouping(space, read.grouping) };

@@ -348,7 +348,7 @@ export class Store {
 
   /** Returns the order that a read of this caller must have, and by which its cursors are made. Throws like `Access.maskOrder`. */
   maskOrder(space: Space, order: Order): Order {
-    return space.hasRules && this.#currentAccess !== null
+    return space.isRestricted && this.#currentAccess !== null
       ? this.#currentAccess.maskOrder(space, order)
       : order;
   }
@@ -364,7 +364,7 @@ export class Store {
 
   /** True if a rule can hide a field of the space from the caller. */
   hasFieldRules(space: Space): boolean {
-    return space.hasRules && this.#currentAccess !== null && this.#getFieldMask(space).rules.size > 0;
+    return space.isRestricted && this.#currentAccess !== null && this.#getFieldMask(space).rules.size > 0;
   }
 
   /**

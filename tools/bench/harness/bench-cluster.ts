@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { TarantoolBinary } from '../../../src/node-setup/tarantool-binary.js';
 import { encodeList } from '../../../src/records/query/cursor.js';
 import { expiresIn } from '../../testkit/node-clock.js';
+import { withOpenSpaces } from '../../testkit/open-spaces.js';
 import { PrivateCluster } from '../../testkit/private-cluster.js';
 import { readWalMode, sectionOf, type Adjust } from '../../testkit/private-config.js';
 import {
@@ -85,7 +86,8 @@ export class BenchCluster {
         config['wal'] = { mode: walMode };
         if (memoryBytes !== undefined) sectionOf(config, 'memtx')['memory'] = memoryBytes;
         const role = sectionOf(config, 'roles_cfg', 'roles.records');
-        Object.assign(role, settings, { spaces: { ...sectionOf(role, 'spaces'), ...settings.spaces } });
+        const spaces = withOpenSpaces({ ...sectionOf(role, 'spaces'), ...settings.spaces });
+        Object.assign(role, settings, { spaces });
       },
     });
     try {

@@ -20,10 +20,10 @@ export interface TasksPlan extends ComparePlan {
 const operations = `
 import { mutation, query, t, task } from 'employee-gateway';
 const delaysMs = [];
-export const noteDelay = task({ args: { sentAt: t.float } }, ({ sentAt }) => void delaysMs.push(performance.now() - sentAt));
+export const noteDelay = task({ as: 'task', args: { sentAt: t.float } }, ({ sentAt }) => void delaysMs.push(performance.now() - sentAt));
 export const askForDelay = mutation({ returns: t.boolean, writes: [] }, (_args, db) => noteDelay.enqueue(db, { sentAt: performance.now() }), () => true);
 export const takeDelays = query({ returns: t.list(t.float, { max: 1000 }) }, () => delaysMs.splice(0));
-export const hire = task({ writes: ['employees'], concurrency: 100, maxQueued: 2e6, maxQueuedBytes: 1e9 }, (_args, db) =>
+export const hire = task({ as: 'task', writes: ['employees'], concurrency: 100, maxQueued: 2e6, maxQueuedBytes: 1e9 }, (_args, db) =>
   db.employees.add({ name: 'New Employee', position: 'Newcomer', salary: 4000 }),
 );`;
 

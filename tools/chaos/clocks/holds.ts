@@ -19,7 +19,7 @@ export const holdOperations = `
 import { mutation, schedule, t, task } from 'employee-gateway';
 const report = async (kind, time) => void (await (await fetch(process.env.RECEIVER_URL + '/' + kind + '/' + new Date(time).getTime())).text());
 
-export const remind = task({ args: { until: t.string } }, ({ until }) => report('task', until));
+export const remind = task({ as: 'task', args: { until: t.string } }, ({ until }) => report('task', until));
 export const onExpiry = task({ on: { space: 'holds', kinds: ['REMOVED'] } }, ({ before }) => report('expiry', before.until));
 export const tick = schedule({ cron: '*/2 * * * * *' }, ({ at }) => report('schedule', at));
 export const placeHold = mutation(

@@ -50,7 +50,7 @@ export const sellAndCount = mutation(options, ({ number }, db) => countSale(db, 
 export const receiveSale = route({ method: 'POST', path: '/sales', writes }, async (request, db) =>
   Response.json({ data: { isDone: await addSale(db, await request.json()) } }),
 );
-export const bookSale = task({ args, writes }, ({ number }, db) => addSale(db, number));
+export const bookSale = task({ as: 'task', args, writes }, ({ number }, db) => addSale(db, number));
 export const sellLater = mutation(options, ({ number }, db) => {
   bookSale.enqueue(db, { number });
   return true;

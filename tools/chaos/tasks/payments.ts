@@ -17,7 +17,7 @@ export const paymentOperations = `
 import { mutation, t, task } from 'employee-gateway';
 const add = (db, purse, amount) => db.purses.update(purse, {}, { increment: { balance: amount } });
 
-export const pay = task({ args: { number: t.int }, writes: ['purses', 'payments'], concurrency: 50 }, async ({ number }, db, { id, signal }) => {
+export const pay = task({ as: 'task', args: { number: t.int }, writes: ['purses', 'payments'], concurrency: 50 }, async ({ number }, db, { id, signal }) => {
   await (await fetch(process.env.RECEIVER_URL + '/' + number + '/' + id, { signal })).text();
   add(db, 1, -1);
   add(db, 2, 1);
