@@ -177,7 +177,7 @@ export class InheritableRules {
     if (key in this.#getEntry(space)) return null;
 
     const spaceName = space.renamedTo ?? space.name;
-    return `${path}: is ${name}, but ${spaceName} has no ${key} rule; give ${spaceName} that rule, or \`${key}: true\` to ${key} all its rows`;
+    return `${path}: is ${name}, but ${spaceName} has no ${key} rule; give ${spaceName} that rule`;
   }
 }
 

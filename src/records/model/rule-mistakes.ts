@@ -2,8 +2,8 @@ import { formatPlainQuantity } from '../../base/quantities.js';
 import { listDeclaredSpaces, type RuleKind, type Space } from './space.js';
 
 /*
- * One mistake makes each rule invalid that inherits it. Commands print the mistakes first, then one line for all heirs of each, and then
- * one message with all missing rules.
+ * One mistake makes each rule invalid that inherits it. Commands print one message with all missing rules, then the other mistakes, and
+ * then one line for all heirs of each.
  */
 
 /** A message of one or more lines that begins with a path of config.yaml, and the spaces that are unavailable for this reason. */
@@ -38,7 +38,7 @@ export function summarizeRuleMistakes(spaces: readonly Space[]): readonly RuleMi
     }
   }
   const consequences = [...heirsByOriginalPath].flatMap(([path, heirs]) => foldHeirs(path, heirs));
-  return [...causes, ...consequences, ...foldMissingRules(spaces)];
+  return [...foldMissingRules(spaces), ...causes, ...consequences];
 }
 
 /** Lists the safe lines as YAML, below the names of their spaces. */
@@ -52,7 +52,7 @@ function foldMissingRules(spaces: readonly Space[]): readonly RuleMistake[] {
   const lines = [
     others.length === 0 ? first : `${first}, like ${formatPlainQuantity(others.length, 'other rule')}`,
     'Once a rule or a preset depends on the caller or the row, each space must say who reads and writes it.',
-    'Add these safe lines. The rule `true` instead allows all that the permissions of the space allow.',
+    'Add these safe lines, and widen those that are too strict. `true` allows all that the permissions of the space allow.',
     ...incompleteSpaces.flatMap(({ name, missingRules }) => [
       `  ${name}:`,
       ...missingRules.map(({ kind, safeRule }) => `    ${kind}: ${safeRule} # or ${kind}: true`),

@@ -93,8 +93,12 @@ test('readable and writable are mistakes if the related space lacks their rule',
     bookings: { ...inheritFrom('organization'), fields: [id, referenceTo('organization')] },
   });
   expect(listMistakes(spaces)).toEqual([
-    expect.stringMatching(/^spaces.bookings.read.organization: .* no read rule; .*`read: true`/),
-    expect.stringMatching(/^spaces.bookings.write.organization: .* no write rule; .*`write: true`/),
+    expect.stringMatching(
+      /^spaces.bookings.read.organization: .* no read rule; give organizations that rule$/,
+    ),
+    expect.stringMatching(
+      /^spaces.bookings.write.organization: .* no write rule; give organizations that rule$/,
+    ),
   ]);
 });
 
@@ -177,6 +181,21 @@ test('a wider rule widens each rule that inherits it', () => {
     'comments: its rules can let more rows be added, updated, removed',
   ]);
   expect(listWidenings(after, before)).toEqual([]);
+});
+
+test('an end of the expiry widens the rules that lead into its space', () => {
+  const times = ['until', 'since'].map((name) => ({ name, type: 'datetime', is_nullable: true }));
+  const declareExpiry = (space: string, expires?: string) => {
+    const fields = [id, referenceTo(space === 'comments' ? 'booking' : 'comment'), ...times];
+    return declareChain({ [space]: { fields, ...(expires !== undefined && { expires }) } });
+  };
+  const before = declareExpiry('comments', 'until');
+  const widening = 'comments: rules no longer treat its rows as missing after the time in until';
+  expect(listWidenings(before, declareExpiry('comments'))).toContain(widening);
+  expect(listWidenings(before, declareExpiry('comments', 'since'))).toContain(widening);
+  expect(listWidenings(before, declareExpiry('comments', 'until'))).toEqual([]);
+  // No rule leads to the attachments.
+  expect(listWidenings(declareExpiry('attachments', 'until'), declareExpiry('attachments'))).toEqual([]);
 });
 
 test('neither a rename nor inheriting what was written out widens a rule', () => {

@@ -34,7 +34,7 @@ function listSafeRules(yaml: string, options = {}): Record<string, string> {
 
 /** Pastes the lines of the message into the declaration, as a user would. */
 function pasteSafeLines(declaration: Declaration): Declaration {
-  const text = summarizeRuleMistakes(parseSpaces(declaration)).at(-1)?.text ?? '';
+  const text = summarizeRuleMistakes(parseSpaces(declaration)).at(0)?.text ?? '';
   const lines: Declaration = parse(text.split('\n').slice(3).join('\n')) ?? {};
   return Object.fromEntries(
     Object.entries(declaration).map(([name, space]) => [name, { ...space, ...lines[name] }]),
@@ -113,7 +113,7 @@ test('one message has the lines for all spaces', () => {
       spaceNames: ['comments', 'likes'],
       text: `spaces.comments.read: is missing, like 3 other rules
 Once a rule or a preset depends on the caller or the row, each space must say who reads and writes it.
-Add these safe lines. The rule \`true\` instead allows all that the permissions of the space allow.
+Add these safe lines, and widen those that are too strict. \`true\` allows all that the permissions of the space allow.
   comments:
     read: { post: readable } # or read: true
     write: { post: writable } # or write: true

@@ -16,6 +16,7 @@ import {
   type Space,
   type SpaceField,
 } from '../../../records/model/space.js';
+import { listExpiringRuleSpaces } from '../../../records/query/expiry.js';
 import type { DeclarationMatches, FieldMatch, SpaceMatch } from './matches.js';
 import { buildPermissionFormula, implies, RuleFormulas, type RuleFormula } from './rule-comparison.js';
 
@@ -28,6 +29,7 @@ import { buildPermissionFormula, implies, RuleFormulas, type RuleFormula } from 
 export function findWidenings(matches: DeclarationMatches): readonly string[] {
   const formulas = new RuleFormulas(matches);
   const knownPermissions = new Set(listSpacePermissions(matches.before));
+  const expiringRuleSpaces = listExpiringRuleSpaces(matches.before);
   const lines: string[] = [];
   function report(subject: string, messages: Iterable<string>): void {
     for (const message of messages) lines.push(`${subject}: ${message}`);
@@ -37,6 +39,7 @@ export function findWidenings(matches: DeclarationMatches): readonly string[] {
     const { space, before } = match;
     report(space.name, compareNames(match, knownPermissions));
     report(space.name, compareSpace(match, formulas));
+    if (before !== null && expiringRuleSpaces.includes(before)) report(space.name, compareExpiry(match));
 
     for (const fieldMatch of match.fields) {
       if (isUnchangedAndOpen(fieldMatch)) continue;
@@ -112,6 +115,13 @@ function* compareSpace({ space, before, isStored }: SpaceMatch, formulas: RuleFo
     yield `it gets mutations, for ${toWritePermission(space.name)}`;
   else if (before.isReadOnly && !space.isReadOnly) yield 'custom operations can write it';
   if (before.rules.size > 0) yield* compareRowRules({ space, before, formulas });
+}
+
+/** For a space whose expired rows a rule has treated as missing. */
+function* compareExpiry({ space, before, fields }: SpaceMatch): Iterable<string> {
+  const formerField = fields.find(({ field }) => field === space.expires)?.before;
+  if (formerField !== before?.expires)
+    yield `rules no longer treat its rows as missing after the time in ${before?.expires?.name}`;
 }
 
 interface SpacePair {
