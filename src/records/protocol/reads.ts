@@ -116,7 +116,7 @@ export function buildDerivedKeys(read: Read): Pick<NodeListRequest, 'derived' | 
   return selectsDerived ? { derived, select: fields.map(({ name }) => name) } : { derived };
 }
 
-/** The read of a space whose rules are all `true` has no rule, but the node wants the key. */
+/** The read of a space whose rules are all `true` has no rule, but a node of protocol 2 wants the key. */
 function buildAccessKey({ space, rule }: Read): { readonly access: RowFilter } | null {
   if (rule !== undefined) return { access: rule };
   return space.hasRules && !space.isRestricted ? { access: everyRow } : null;

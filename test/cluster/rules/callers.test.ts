@@ -179,6 +179,7 @@ test('a node with rules refuses a gateway without them', async () => {
   const responses = await Promise.all(requests.map((request) => caller.post(request)));
   for (const { errors } of responses) expect(errors?.[0]?.extensions.code).toBe('NODE_OUTDATED');
   expect(await waitFor('the subscription ends', () => subscription.events[0] ?? null)).toBe('NODE_OUTDATED');
+  expect(await idsOf(caller, 'departments')).toEqual([1, 2, 3]);
   await subscription.stop();
 });
 

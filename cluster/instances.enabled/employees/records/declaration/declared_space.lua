@@ -285,11 +285,12 @@ local function add_sharding(space, given, place, report)
     end
 end
 
--- Only the gateway reads rules (src/records/declaration/declared-rules.ts). A node must know whether there are any.
+-- Only the gateway reads rules (src/records/declaration/declared-rules.ts). A node must know whether there are any but `true`.
 local function has_rules(given)
     for _, entry in ipairs({given, unpack(given.fields)}) do
         for _, kind in ipairs({'read', 'write', 'add', 'update', 'remove'}) do
-            if type(entries.table_of(entry)[kind]) ~= 'nil' then
+            local rule = entries.table_of(entry)[kind]
+            if type(rule) ~= 'nil' and rule ~= true then
                 return true
             end
         end
