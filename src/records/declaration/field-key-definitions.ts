@@ -114,7 +114,7 @@ export const fieldKeys = {
   permission: {
     type: 'string',
     description:
-      'The [permission](security.md#permissions) that is needed to read or update the field, and to filter, sort or compare by it, such as `salaries:read`.',
+      'The [permission](security.md#permissions) that is needed to read or set the field, and to filter, sort or compare by it, such as `salaries:read`.',
   },
   read: {
     type: 'any',

@@ -4,13 +4,13 @@ import { findRulePath, type Space, type SpaceField } from './space.js';
 
 /*
  * What a caller needs to give a field that has no `write` rule. A `write` rule of the field replaces all of this.
- * - An update needs the right to read the field: its `permission`, and its `read` rule.
+ * - Each value needs the `permission` of the field, and an update also its `read` rule.
  * - A preset takes only its claim. A field of the primary key can have no rule, so the `add` rule of its space replaces this.
  * - An update that lets a row expire sooner needs the right to remove the row.
  */
 
-/** Returns the permissions that an update of a field needs because the field is private. */
-export const listPermissionsToOverwrite = ({ permission, writeRule }: SpaceField): readonly string[] =>
+/** Returns the permissions that a value for a field needs, in a new row or a stored one, because the field is private. */
+export const listPermissionsToSet = ({ permission, writeRule }: SpaceField): readonly string[] =>
   permission === null || writeRule !== null ? [] : [permission];
 
 /** Returns the paths of the rules that a row must match for an update of this field. */

@@ -140,11 +140,12 @@ test('the write permission alone adds rows, and neither updates nor removes them
 });
 
 describe('an update of a field', () => {
-  test('needs the permission of the field, also for null and in an upsert, but a new row does not', async () => {
+  test('needs the permission of the field, also for null, in an upsert and in a new row', async () => {
     expect(await mutate(bob, 'updateEmployee', 'id: 1, salary: 1')).toEqual(['FORBIDDEN']);
     expect(await mutate(bob, 'updateEmployee', 'id: 1, salary: null')).toEqual(['FORBIDDEN']);
     expect(await mutate(bob, 'upsertEmployee', 'id: 1, login: "ann", salary: 1')).toEqual(['FORBIDDEN']);
-    expect(await mutate(bob, 'addEmployee', 'login: "eve", salary: 1, phone: "3"')).toEqual([]);
+    expect(await mutate(bob, 'addEmployee', 'login: "eve", salary: 1')).toEqual(['FORBIDDEN']);
+    expect(await mutate(bob, 'addEmployee', 'login: "eve", salary: null, phone: "3"')).toEqual([]);
     const payroll = await gateway.as({ sub: 'pam' }, 'salaries:read');
     expect(await mutate(payroll, 'updateEmployee', 'id: 2, salary: 600')).toEqual([]);
   });

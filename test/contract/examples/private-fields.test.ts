@@ -21,7 +21,10 @@ beforeEach(async () => {
   gateway = await startGateway({
     spaces: parseDeclaration({ employees: { fields } }).spaces,
     rows: [[1, 'Ann', 'Manager', 1]],
-    authenticator: { identify: () => identityWith('employees:read', 'employees:write') },
+    authenticator: {
+      identify: ({ authorization }) =>
+        identityWith('employees:read', 'employees:write', ...(authorization === 'hr' ? ['names:read'] : [])),
+    },
   });
   url = `${gateway.url}/graphql`;
 });
@@ -42,6 +45,8 @@ test('the live lists show rows with a field that the token cannot read', async (
   await waitFor('both are loaded', () => copies().every((rows) => rows?.length === 1));
   await gateway.post(
     'mutation { addEmployee(input: {name: "Bob", position: "Cook", salary: 1}) { bookmark } }',
+    {},
+    { authorization: 'hr' },
   );
   await waitFor('both have the new row', () => copies().every((rows) => rows?.length === 2));
   for (const rows of copies()) expect(rows).toMatchObject(['1', '2'].map((id) => ({ id, name: null })));

@@ -230,12 +230,9 @@ class WriteModel {
     const { kind } = this.#write;
     if (!sight.hasPermission(space, 'write')) this.#refuse('request', 'FORBIDDEN', 'no permission');
     if (kind !== 'add' && !sight.canRead(space)) this.#refuse('request', 'FORBIDDEN', 'no read permission');
-    // The `permission` of a field also refuses an upsert that would add its row.
-    const mayOverwrite = (field: Field) =>
-      kind === 'upsert'
-        ? sight.hasFieldPermission(space, field)
-        : kind !== 'update' || sight.canSelect(space, field);
-    if (this.#listGivenFields().some((field) => field.write === undefined && !mayOverwrite(field)))
+    const maySet = (field: Field) =>
+      kind === 'update' ? sight.canSelect(space, field) : sight.hasFieldPermission(space, field);
+    if (this.#listGivenFields().some((field) => field.write === undefined && !maySet(field)))
       this.#refuse('request', 'FORBIDDEN', guardCauses.privateField);
 
     const ownRules = kind === 'upsert' ? [space.add, space.update] : [space[kind]];

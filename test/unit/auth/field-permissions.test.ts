@@ -28,7 +28,7 @@ test('a permission can belong to a field, an input field or an enum value', () =
   ).not.toThrow();
 });
 
-test('a field with a permission is protected wherever its value can be seen, except in new values', () => {
+test('a field with a permission is protected wherever its value can be seen or given', () => {
   const spaces = declare({
     employees: {
       fields: [
@@ -49,16 +49,9 @@ test('a field with a permission is protected wherever its value can be seen, exc
   const unprotected = coordinates.filter(
     (coordinate) => /salary/i.test(coordinate) && !required.get(coordinate)?.includes('private:read'),
   );
-  // A value that another row has is rejected, if it must be unique: this would reveal it.
-  const inputs = ['AddEmployeeInput', 'NewEmployeeInput'];
-  const ofNewChildren = ['id', 'salary', 'employees'].map((name) => `NewEmployeeOfSalaryPayerInput.${name}`);
-  expect(new Set(unprotected)).toEqual(
-    new Set([
-      ...inputs.flatMap((input) => [`${input}.salary`, `${input}.salaryPayerId`]),
-      ...ofNewChildren,
-      'EmployeesOfSalaryPayerInput.add',
-    ]),
-  );
+  // The field that takes new children is protected, so no client reaches their type without the permission.
+  expect(required.get('AddEmployeeInput.employees')).toContain('private:read');
+  expect(unprotected).toEqual(['NewEmployeeOfSalaryPayerInput.id']);
   // The list of the rows that refer to a row.
   expect(required.get('Employee.employees')).toEqual(['employees:read', 'private:read']);
 });

@@ -1,5 +1,6 @@
 import { listConstraintPermissions } from '../../model/constraints.js';
 import { capitalize } from '../../model/names.js';
+import { listPermissionsToSet } from '../../model/implied-rules.js';
 import { toSomeRowsPermissions, listPermissionsToReveal } from '../../model/permissions.js';
 import { listInputFields, getRelationName, type Space } from '../../model/space.js';
 import { listChildRelations, type ChildRelation } from '../../query/children.js';
@@ -64,6 +65,7 @@ function allocateChangesType({ space, field }: ChildRelation, { names }: Feature
 const listNewChildPermissions = ({ space, field }: ChildRelation): readonly string[] => [
   ...listMutationPermissions(space, buildNewRowSpec(space)),
   ...listNewValuePermissions(field),
+  ...listPermissionsToSet(field),
   ...listConstraintPermissions(space, field, 'new'),
   ...toSomeRowsPermissions(field.writeRule),
 ];

@@ -3,7 +3,7 @@ import { parseBoth } from '../../../base/errors.js';
 import { asObject } from '../../../base/json.js';
 import type { RecordContext } from '../../context.js';
 import { listConstraintPermissions } from '../../model/constraints.js';
-import { listPermissionsToOverwrite } from '../../model/implied-rules.js';
+import { listPermissionsToSet } from '../../model/implied-rules.js';
 import { avoidTakenNames, capitalize, type NameRegistry } from '../../model/names.js';
 import { toReadPermission, toSomeRowsPermissions, toWritePermission } from '../../model/permissions.js';
 import {
@@ -266,7 +266,7 @@ export function buildInputMembers(
   if (listFieldPermissions === undefined) return Object.create(null);
   return buildSchemaMembers(fields, (field) => {
     const rulePermissions = [
-      ...(kind === 'add' ? [] : listPermissionsToOverwrite(field)),
+      ...listPermissionsToSet(field),
       ...listFieldRulePaths(field, kind).flatMap(toSomeRowsPermissions),
     ];
     // The id of a row reveals its primary key anyway, so a field of that key cannot have a permission or a rule.

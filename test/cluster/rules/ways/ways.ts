@@ -282,46 +282,44 @@ export const readingWays: readonly Way[] = [
 const write = (name: string, input: object, directive = ''): Request =>
   mutation(`${name}(input: ${toLiteral(input)}) { bookmark }`, directive);
 
-/** A generated mutation or an import can set a private field of a new row, as for a sign-up: docs/security.md. */
-const adding = { things: [row, ruledField, preset] };
-const updating = { things: writable };
+const setting = { things: writable };
 /** The rules of a field do not stop a caller who may remove the row. */
 const removing = { things: [row] };
 
 export const writingWays: readonly Way[] = [
-  way('add', (thing) => write('addNote', toNewRow(thing)), adding),
-  way('adds', (thing) => write('addNotes', { notes: [toNewRow(thing)] }), adding),
-  way('update', (thing) => write('updateNote', toUpdate(thing)), updating),
-  way('updates', (thing) => write('updateNotes', { notes: [toUpdate(thing)] }), updating),
-  way('an upsert of a stored row', (thing) => write('upsertNote', toUpdate(thing)), updating),
-  way('an upsert of a new row', (thing) => write('upsertNote', toNewRow(thing)), updating),
-  way('upserts', (thing) => write('upsertNotes', { notes: [toUpdate(thing)] }), updating),
+  way('add', (thing) => write('addNote', toNewRow(thing)), setting),
+  way('adds', (thing) => write('addNotes', { notes: [toNewRow(thing)] }), setting),
+  way('update', (thing) => write('updateNote', toUpdate(thing)), setting),
+  way('updates', (thing) => write('updateNotes', { notes: [toUpdate(thing)] }), setting),
+  way('an upsert of a stored row', (thing) => write('upsertNote', toUpdate(thing)), setting),
+  way('an upsert of a new row', (thing) => write('upsertNote', toNewRow(thing)), setting),
+  way('upserts', (thing) => write('upsertNotes', { notes: [toUpdate(thing)] }), setting),
   way('remove', ({ id }) => write('removeNote', { id }), removing),
   way('removals', ({ id }) => write('removeNotes', { notes: [{ id }] }), removing),
   way('increment', ({ id }) => write('updateNote', { id, increment: { views: 1 } }), { things: [row] }),
   way('a reference to the row', ({ id }) => write('addNote', { parentId: id }), { things: [row] }),
-  way('a child of a new row', (thing) => write('addTeam', { notes: [toNewRow(thing)] }), adding),
-  way('a new child', (thing) => write('updateTeam', { id: 1, notes: { add: [toNewRow(thing)] } }), adding),
+  way('a child of a new row', (thing) => write('addTeam', { notes: [toNewRow(thing)] }), setting),
+  way('a new child', (thing) => write('updateTeam', { id: 1, notes: { add: [toNewRow(thing)] } }), setting),
   way(
     'the update of a child',
     (thing) => write('updateTeam', { id: 1, notes: { update: [toUpdate(thing)] } }),
-    updating,
+    setting,
   ),
   way(
     'the removal of a child',
     ({ id }) => write('updateTeam', { id: 1, notes: { remove: [{ id }] } }),
     removing,
   ),
-  way('a transaction', (thing) => write('updateNote', toUpdate(thing), '@transaction'), updating),
+  way('a transaction', (thing) => write('updateNote', toUpdate(thing), '@transaction'), setting),
   way(
     'an import',
     (thing) => ({ kind: 'http', path: '/import/notes.json', body: [toNewRow(thing)] }),
-    adding,
+    setting,
   ),
   way(
     'an import with upserts',
     (thing) => ({ kind: 'http', path: '/import/notes.json?upsert=true', body: [toUpdate(thing)] }),
-    updating,
+    setting,
   ),
   ...combine(writingEntrances, writingCalls),
 ];

@@ -124,7 +124,8 @@ test('a private value cannot be found out by repeating the mutation of another c
   const first = await gateway.post(addWithMentor(1), {}, { authorization: 'admin' });
   expect(first.body.errors).toBeUndefined();
   for (const mentorId of [1, 2, null]) {
+    const code = mentorId === null ? 'IDEMPOTENCY_KEY_REUSED' : 'FORBIDDEN';
     const { body } = await gateway.post(addWithMentor(mentorId));
-    expect(body).toMatchObject({ errors: [{ extensions: { code: 'IDEMPOTENCY_KEY_REUSED' } }] });
+    expect(body).toMatchObject({ errors: [{ extensions: { code } }] });
   }
 });

@@ -66,7 +66,7 @@ describe('an operation is rejected as a whole', () => {
 
     await using open = await startGateway({
       rows,
-      authenticator: withPermissions(permission, 'employees:read'),
+      authenticator: withPermissions(permission, 'employees:read', 'salaries:read'),
     });
     const { body: allowed } = await open.post(query);
     expect(JSON.stringify(allowed)).not.toContain('FORBIDDEN');
@@ -148,7 +148,7 @@ describe('an operation is rejected as a whole', () => {
     await startFor(withoutPermissions('salaries:read'));
     const { body } = await gateway.post(
       `mutation ($expected: ExpectedEmployeeInput) {
-        ${add}
+        removeEmployee(input: {id: 2}) { bookmark }
         updateEmployee(input: {id: 1, name: "C", expected: $expected}) { bookmark }
       }`,
       { expected: { salary: 5000 } },
@@ -230,22 +230,27 @@ describe('the salary of an employee', () => {
     expect(JSON.stringify(body)).not.toMatch(/5000|4000/);
   });
 
-  test('can be given to a new row without its permission, and is null in each result', async () => {
+  test('cannot be given to a new row without its permission', async () => {
+    await startFor(withPermissions('employees:read', 'employees:write'));
+    const { body } = await gateway.post(addPaid(6000));
+    expect(body.errors).toMatchObject([{ extensions: { code: 'FORBIDDEN', permission: 'salaries:read' } }]);
+    expect(gateway.replicaSet.employees.rows.size).toBe(rows.length);
+  });
+
+  test('is null in the result of each mutation without its permission', async () => {
     await startFor(withPermissions('employees:read', 'employees:write'));
     const { body } = await gateway.post(
       `mutation {
-        addEmployee(input: {id: 3, name: "A", position: "B", salary: 6000}) { employee { id name salary } }
         updateEmployee(input: {id: 1, name: "C"}) { employee { position salary } }
         removeEmployee(input: {id: 2}) { employee { name salary } }
       }`,
     );
     expect(body.data).toEqual({
-      addEmployee: { employee: { id: '3', name: 'A', salary: null } },
       updateEmployee: { employee: { position: 'Manager', salary: null } },
       removeEmployee: { employee: { name: 'Jane Smith', salary: null } },
     });
     expect(body.errors).toMatchObject(
-      ['addEmployee', 'updateEmployee', 'removeEmployee'].map((mutation) => {
+      ['updateEmployee', 'removeEmployee'].map((mutation) => {
         const { message, path, extensions } = hidden([mutation, 'employee', 'salary']);
         return {
           message: `${message} (the writes were applied)`,
@@ -256,7 +261,6 @@ describe('the salary of an employee', () => {
     );
     expect([...gateway.replicaSet.employees.rows.values()].map(([id, , , salary]) => [id, salary])).toEqual([
       [1, 5000],
-      [3, 6000],
     ]);
   });
 
@@ -283,7 +287,7 @@ describe('the salary of an employee', () => {
       identify: ({ authorization }) =>
         authorization === 'boss'
           ? { ...identityWith(...permissions), subject: 'boss' }
-          : identityWith('employees:write'),
+          : identityWith('employees:write', 'salaries:read'),
     });
     const boss = { authorization: 'boss' };
     const first = await gateway.post(addPaid(6000), {}, boss);
@@ -295,7 +299,7 @@ describe('the salary of an employee', () => {
   });
 
   test('does not prevent its writer from repeating a mutation', async () => {
-    await startFor(withPermissions('employees:write'));
+    await startFor(withPermissions('employees:write', 'salaries:read'));
     const add =
       'mutation { addEmployee(input: {name: "A", position: "B", salary: 1, idempotencyKey: "key"}) { employee { id } } }';
     const first = await gateway.post(add);

@@ -15,7 +15,7 @@ beforeAll(async () => {
   forVisitors = await startGateway(cluster(), {
     ...tokenSettings,
     WEB_UIS: 'console',
-    ANONYMOUS_PERMISSIONS: 'employees:read,employees:write',
+    ANONYMOUS_PERMISSIONS: 'employees:read,employees:write,salaries:read',
     REQUEST_TIMEOUT_MS: '3000',
   });
   forOperators = await startGateway(cluster());
