@@ -124,18 +124,19 @@ class Proposer {
 const getRule = (space: Space, kind: RuleKind): Rule | undefined =>
   space.rules.get(findRulePath(space, kind) ?? '');
 
+const lacksReadRule = (space: Space) => getRule(space, 'read') === undefined;
+
 /** A space without a `read` rule becomes selective by a preset, or by a reference to a selective space. */
 function findSelectiveSpaces(spaces: readonly Space[]): ReadonlySet<Space> {
-  const lacksRule = (space: Space) => getRule(space, 'read') === undefined;
   const selectiveSpaces = new Set(
     spaces.filter((space) =>
-      lacksRule(space) ? listPresetOwners(space).length > 0 : typeof getRule(space, 'read') === 'object',
+      lacksReadRule(space) ? listPresetOwners(space).length > 0 : typeof getRule(space, 'read') === 'object',
     ),
   );
   // The loop also visits the spaces that it adds.
   for (const { referrers } of selectiveSpaces) {
     const children = referrers.flatMap(({ space }) => lookUpSpace(space, spaces) ?? []);
-    for (const child of children.filter(lacksRule)) selectiveSpaces.add(child);
+    for (const child of children.filter(lacksReadRule)) selectiveSpaces.add(child);
   }
   return selectiveSpaces;
 }

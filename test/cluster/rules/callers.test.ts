@@ -161,9 +161,10 @@ test("own operations have the rules and the claims of their caller, unless they 
   expect(errors?.[0]?.extensions).toMatchObject({ code: 'EMPLOYEE_EXISTS', id: null });
 });
 
+const omitRulesAndPresets = (key: string, value: unknown) =>
+  ['read', 'write'].includes(key) || (key === 'default' && typeof value === 'object') ? undefined : value;
+
 test('a node with rules refuses a gateway without them', async () => {
-  const omitRulesAndPresets = (key: string, value: unknown) =>
-    ['read', 'write'].includes(key) || (key === 'default' && typeof value === 'object') ? undefined : value;
   const path = await configWith(cluster(), JSON.parse(JSON.stringify(spaces, omitRulesAndPresets)));
   const older = await startWithTokens(cluster(), { CLUSTER_CONFIG: path });
   onTestFinished(() => older.stop());

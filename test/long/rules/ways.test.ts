@@ -69,7 +69,7 @@ function listSenders(request: Request): ReadonlyMap<string, Sender> {
     }
   }
   if (kind === 'query' || kind === 'plain query')
-    senders.set('GET', (user) => sendHttp(user, `/graphql?${new URLSearchParams({ query })}`));
+    senders.set('GET', (user) => sendHttp(user, `/graphql?query=${encodeURIComponent(query)}`));
   return senders;
 }
 

@@ -48,6 +48,8 @@ let lastId = 0;
 
 const lua = (chunk: string, ...args: unknown[]) => cluster().evaluate('a1', chunk, ...args);
 const command = (line: string) => run(line.split(' '), { CLUSTER_CONFIG: cluster().definition.path });
+const isIdle = () => lua(isKindIdle, 'onUser');
+const countCalls = () => probe.listCalls('onUser').length;
 const readShare = async () =>
   Number(await lua(`return require('records.tasks.backlogs').get_share('onUser', 'users')`));
 const countFailed = () => lua(`return box.space['records.task_kinds']:get('onUser').failed`);
@@ -68,8 +70,6 @@ async function waitUntilHeldUp(): Promise<void> {
 
 /** Resolves when all changes have had their tasks. One row's 5,000 tasks run one after another, so again only a standstill is a failure. */
 async function waitUntilIdle(): Promise<void> {
-  const isIdle = () => lua(isKindIdle, 'onUser');
-  const countCalls = () => probe.listCalls('onUser').length;
   while (!(await isIdle())) {
     const before = countCalls();
     await waitFor(

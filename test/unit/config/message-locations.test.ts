@@ -72,9 +72,10 @@ test.each(['\n', '\r\n', '\r'])(
   },
 );
 
+const listWarnings = (config: string) => parseClusterConfig('config.yaml', config).warnings;
+
 test('a warning that has moved to another line is the same warning', () => {
   const text = buildConfig('type: integer', 'write: { owner: true }');
-  const listWarnings = (config: string) => parseClusterConfig('config.yaml', config).warnings;
   expect(listWarnings(`\n${text}`)).not.toEqual(listWarnings(text));
   expect(listWarnings(`\n${text}`).map(omitLine)).toEqual(listWarnings(text).map(omitLine));
 });

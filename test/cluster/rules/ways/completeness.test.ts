@@ -29,15 +29,15 @@ afterAll(() => unsubscribe('fastify.initialization', recordPaths));
 
 const getProject = useProject();
 
+async function readSchema(): Promise<GraphQLSchema> {
+  const { data } = await getProject().ann.caller.post<IntrospectionQuery>(getIntrospectionQuery());
+  if (data == null) throw new Error('The introspection has failed');
+  return buildClientSchema(data);
+}
+
 /** test/long/rules/ways.test.ts tests the cells. Each list here has what the gateway offers, and the table does not use. A new entry needs a column, or a reason here. */
 describe('the table lacks no way', () => {
   const requests = [...readingWays, ...writingWays].map(({ request }) => request(row));
-
-  async function readSchema(): Promise<GraphQLSchema> {
-    const { data } = await getProject().ann.caller.post<IntrospectionQuery>(getIntrospectionQuery());
-    if (data == null) throw new Error('The introspection has failed');
-    return buildClientSchema(data);
-  }
 
   test('of the schema', async () => {
     const schema = await readSchema();
