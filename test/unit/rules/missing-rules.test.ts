@@ -231,7 +231,7 @@ test('in drawn graphs of references, the safe lines are valid, and leave out no 
   expect(Math.min(lines.false, lines.inheriting)).toBeGreaterThan(20);
 });
 
-test('read: true leaves the relations to a space non-null', () => {
+test('read: true leaves the relations to a space semantically non-null', () => {
   const spaces = parseSpaces(parse(space('tags', 'read: true') + space('notes', '', refer('tag'))));
   const notes = findSpace('notes', spaces);
   expect(alwaysHasTarget(notes, findField('tag_id', notes), findSpace('tags', spaces))).toBe(true);
