@@ -50,17 +50,8 @@ test('without salaries:read, salaries are hidden, and only the other fields can 
   await page.keyboard.type('4100');
   expect(await page.locator('[data-id="2"] [data-field=salary] input').count()).toBe(0);
 
-  await page.getByRole('button', { name: 'Add employee' }).click();
-  for (const [field, text] of [
-    ['name', 'Ada Lovelace'],
-    ['position', 'Engineer'],
-    ['salary', '6000'],
-  ]) {
-    await page.locator(`dialog [name=${field}]`).fill(text ?? '');
-  }
-  await page.getByRole('button', { name: 'Save' }).click();
-  await page.locator('[role=status]', { hasText: 'Ada Lovelace was added' }).waitFor();
-  expect([...gateway.replicaSet.employees.rows.values()].at(-1)?.[3]).toBe(6000);
+  // A new employee needs a salary.
+  expect(await page.getByRole('button', { name: 'Add employee' }).count()).toBe(0);
 });
 
 test('without cluster:read, the console shows only the employees', async () => {
