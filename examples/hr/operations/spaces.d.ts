@@ -141,7 +141,7 @@ interface _Spaces {
       search?: string;
     };
     order: 'id' | 'title' | 'officeId' | 'parentId' | 'headcount';
-    permission: 'departments:read' | 'departments:write';
+    permission: 'departments:read' | 'departments:write' | 'staff:manage';
   };
   employees: {
     row: Employee;
@@ -225,7 +225,7 @@ interface _Spaces {
       search?: string;
     };
     order: 'id' | 'city';
-    permission: 'offices:read' | 'offices:write';
+    permission: 'offices:read' | 'offices:write' | 'staff:manage';
   };
   payslips: {
     row: Payslip;
