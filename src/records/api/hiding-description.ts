@@ -3,6 +3,7 @@ import { listOperands } from '../model/derived.js';
 import { toAllRowsPermissions } from '../model/permissions.js';
 import { decideRule, type Rule } from '../model/rule.js';
 import {
+  findRule,
   findRulePath,
   findSpace,
   hasReferentialIntegrity,
@@ -87,4 +88,4 @@ function matchesEveryRow(space: Space, rule: Rule, view: ClientView): boolean {
   return isRequired && isEnforced && parent.expires === null && matchesEveryRow(parent, rule.rule, view);
 }
 
-const getReadRule = (space: Space) => space.rules.get(findRulePath(space, 'read') ?? '') ?? true;
+const getReadRule = (space: Space) => findRule(space, 'read') ?? true;

@@ -3,7 +3,7 @@ import { asObject } from '../../base/json.js';
 import { snakeCase } from '../model/names.js';
 import { flattenRule, type Rule } from '../model/rule.js';
 import {
-  findRulePath,
+  findRule,
   getRelationName,
   listDeclaredSpaces,
   lookUpSpace,
@@ -84,7 +84,7 @@ class Proposer {
     if (!this.#selectiveSpaces.has(space)) return false;
 
     const owners = listPresetOwners(space);
-    const parents = this.#listParents(space).filter(({ parent }) => getRule(parent, 'read') !== true);
+    const parents = this.#listParents(space).filter(({ parent }) => findRule(parent, 'read') !== true);
     const isEachRowTied =
       owners.length > 0 ||
       parents.some(({ field, parent }) => !field.isNullable && this.#selectiveSpaces.has(parent));
@@ -98,7 +98,7 @@ class Proposer {
     const references = parents.map(({ field }) => field);
     const hasRequiredParent = references.some(({ isNullable }) => !isNullable);
 
-    const readers = hasRequiredParent ? [] : listAdmittedOwners(getRule(space, 'read') ?? true);
+    const readers = hasRequiredParent ? [] : listAdmittedOwners(findRule(space, 'read') ?? true);
     const owners = [...listPresetOwners(space), ...readers];
     if (owners.length > 0 && !this.#grantingNames.has(space.name)) return requireOwners(owners);
     return references.length > 0 && inherit('writable', references, { allowsNull: hasRequiredParent });
@@ -106,7 +106,7 @@ class Proposer {
 
   /** True if `writable` is or will be valid for the space, and admits only some of its rows. */
   #hasSelectiveWriters(space: Space): boolean {
-    const rule = getRule(space, 'write');
+    const rule = findRule(space, 'write');
     if (typeof rule === 'object') return true;
     const willHaveRule = this.#gaps.missingKinds.get(space.name)?.includes('write') ?? false;
     return (rule === true || willHaveRule) && this.#selectiveSpaces.has(space);
@@ -121,16 +121,13 @@ class Proposer {
   }
 }
 
-const getRule = (space: Space, kind: RuleKind): Rule | undefined =>
-  space.rules.get(findRulePath(space, kind) ?? '');
-
-const lacksReadRule = (space: Space) => getRule(space, 'read') === undefined;
+const lacksReadRule = (space: Space) => findRule(space, 'read') === undefined;
 
 /** A space without a `read` rule becomes selective by a preset, or by a reference to a selective space. */
 function findSelectiveSpaces(spaces: readonly Space[]): ReadonlySet<Space> {
   const selectiveSpaces = new Set(
     spaces.filter((space) =>
-      lacksReadRule(space) ? listPresetOwners(space).length > 0 : typeof getRule(space, 'read') === 'object',
+      lacksReadRule(space) ? listPresetOwners(space).length > 0 : typeof findRule(space, 'read') === 'object',
     ),
   );
   // The loop also visits the spaces that it adds.

@@ -166,8 +166,9 @@ export interface Space {
   /** For messages: what a rule says if it consists only of names, such as `channel: postable`, by its path. */
   readonly ruleLabels: ReadonlyMap<string, string>;
   /**
-   * True if any rule is declared, except named rules. The nodes then refuse each call that lacks the key `access`, by which a gateway
-   * shows that it applies rules. A field's `read: { permission }` counts as a rule here, although it is kept in `SpaceField.permission`.
+   * True if any rule is declared, except named rules. Each call then has the key `access`, by which a gateway shows that it applies rules.
+   * Unless all rules are `true`, the nodes refuse a call without it. A field's `read: { permission }` counts as a rule here, although it is
+   * kept in `SpaceField.permission`.
    */
   readonly hasRules: boolean;
   /** True if any entry of `rules` is not `true`. Otherwise reads and imports work as fast as without rules. */
@@ -324,14 +325,17 @@ export function findRulePath({ name, rules }: Space, kind: RuleKind): string | n
   return rules.has(path) ? path : null;
 }
 
+/** Returns undefined if the space has no such rule. */
+export const findRule = (space: Space, kind: RuleKind): Rule | undefined =>
+  space.rules.get(findRulePath(space, kind) ?? '');
+
 /** False if a space has no `read` rule, or the rule `true`. */
-export const hasHidingRule = (space: Space): boolean =>
-  (space.rules.get(findRulePath(space, 'read') ?? '') ?? true) !== true;
+export const hasHidingRule = (space: Space): boolean => (findRule(space, 'read') ?? true) !== true;
 
 /** Returns the rule that a row must match for all of these kinds. */
 export const combineSpaceRules = (space: Space, kinds: readonly RuleKind[]): Rule => ({
   kind: 'and',
-  rules: kinds.map((kind) => space.rules.get(findRulePath(space, kind) ?? '') ?? true),
+  rules: kinds.map((kind) => findRule(space, kind) ?? true),
 });
 
 /** Returns the ways in which the rules `read`, `write` and `update` together allow an update. */
