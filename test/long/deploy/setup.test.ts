@@ -31,7 +31,7 @@ describe('setup on hosts', needs('Tarantool 3', 'network namespaces', 'systemd w
     await writeFile(inProject('operations/caller.ts'), callerRoute);
     await appendFile(
       inProject('deploy/systemd/gateway.env'),
-      'ANONYMOUS_PERMISSIONS=employees:read,employees:write\n',
+      'ANONYMOUS_PERMISSIONS=employees:read,employees:write,salaries:read\n',
     );
     await run('cp deploy/systemd/passwords.env notes.txt; sed -i.bak s/^#/##/ deploy/systemd/passwords.env');
     expect(await run('deploy/systemd/deploy.sh install')).toContain('Passed: 0 errors');
