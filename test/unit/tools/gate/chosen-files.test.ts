@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '../../../../src/base/package-root.js';
-import { findChangedFiles } from '../../../../tools/gate/changed-files.js';
+import { findChangedFiles, findCommitOfDayBefore } from '../../../../tools/gate/changed-files.js';
 import { releasedCommits } from '../../../../tools/gate/released-commits.js';
 import { getShareOfDay, getShareOfFile } from '../../../../tools/gate/shares.js';
 
@@ -40,6 +40,28 @@ test('a new file and a changed statement count as changes, but comments and impo
 
   const files = ['same', 'comment', 'import', 'statement', 'new', 'untracked'];
   expect(findChangedFiles(files, { since, repository })).toEqual(['statement', 'new', 'untracked']);
+});
+
+test('changes count from a day before the last commit', () => {
+  const repository = mkdtempSync(join(tmpdir(), 'repository-'));
+  onTestFinished(() => rmSync(repository, { recursive: true }));
+  const git = (args: string, env = process.env) =>
+    execFileSync('git', args.split(' '), { cwd: repository, env, encoding: 'utf8', stdio: 'pipe' }).trim();
+  function commitAt(time: string): string {
+    git('-c user.name=A -c user.email=a@example.com commit --allow-empty -m A', {
+      ...process.env,
+      GIT_COMMITTER_DATE: time,
+    });
+    return git('log -1 --format=%h');
+  }
+  git('init');
+  commitAt('2027-01-01T00:00:00Z');
+  expect(findCommitOfDayBefore(repository)).toBe('HEAD');
+
+  const dayBefore = commitAt('2027-01-02T11:00:00Z');
+  commitAt('2027-01-02T13:00:00Z');
+  commitAt('2027-01-03T12:00:00Z');
+  expect(findCommitOfDayBefore(repository)).toBe(dayBefore);
 });
 
 test('the gate knows the last recorded release', () => {
