@@ -17,7 +17,7 @@ export const readingOptions: OptionDefinitions = {
   },
   '--encoding': {
     placeholder: 'name',
-    description: 'Such as windows-1252, for a file that is not UTF-8 and has no byte order mark',
+    description: 'Such as windows-1252 or shift_jis, for a file that is not UTF-8 and has no byte order mark',
   },
   '--delimiter': { placeholder: 'name', description: 'comma, semicolon, tab or pipe' },
   '--null': {

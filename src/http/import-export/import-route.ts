@@ -19,6 +19,7 @@ import { describeSqlDump, sqlScript } from '../../import-export/read/sql-dumps.j
 import type { FileJob } from '../../import-export/file-job.js';
 import { GraphQLHttpError } from '../../graphql/errors/http-error.js';
 import { isIdempotencyKey } from '../../records/query/idempotency-keys.js';
+import { decodeMessage, findCharset } from '../decode-text.js';
 import { createBadRequestError, joinHeaderValues, HttpRequestError } from '../operation-request.js';
 import { enableLingeringClose } from '../raw-response.js';
 import { createUnsupportedMediaError } from '../request-body.js';
@@ -86,6 +87,7 @@ async function serveImport(request: FileRouteRequest, reply: FastifyReply, optio
     throw new HttpRequestError(403, 'FORBIDDEN', message);
   }
   checkHeaders(request);
+  const charset = parseCharset(request.headers['content-type'] ?? '');
 
   const isStreamed = request.headers.accept?.includes(jsonLines) === true;
   const problems = new ProblemList();
@@ -95,7 +97,7 @@ async function serveImport(request: FileRouteRequest, reply: FastifyReply, optio
   };
 
   try {
-    const importer = new Importer(job, { format, listener });
+    const importer = new Importer(job, { format, charset, listener });
     if (importer.options.repeated === 'skip') {
       throw createBadRequestError(
         'repeated must be add: only the command records which lines it has imported',
@@ -183,6 +185,17 @@ function checkHeaders({ headers }: FileRouteRequest): void {
     throw createBadRequestError(
       `Idempotency-Key must be 1 to ${maxIdempotencyKeyLength} visible ASCII characters`,
     );
+}
+
+/** Returns the charset of a text, unless that is UTF-8, which is the default. Throws if the charset is unknown. */
+function parseCharset(contentType: string): string | undefined {
+  // Other types have no charset, although `file --mime` gives them `charset=binary`.
+  const isText = /^\s*(text\/|application\/[\w-]*json)/i.test(contentType);
+  const charset = isText ? findCharset(contentType) : undefined;
+
+  const decoded = decodeMessage(Buffer.alloc(0), charset);
+  if (typeof decoded !== 'string') throw createUnsupportedMediaError(`The file ${decoded.problem}`);
+  return charset?.toLowerCase() === 'utf-8' ? undefined : charset;
 }
 
 /** Imports the request body through a temporary file, because an import reads its input several times. */

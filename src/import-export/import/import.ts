@@ -24,6 +24,14 @@ export interface ImportCommandHooks {
   readonly onWarning: (message: string) => void;
 }
 
+interface ImporterOptions {
+  readonly format: FileFormat;
+  /** The encoding that the content type of an upload names. */
+  readonly charset?: string | undefined;
+  readonly listener: ImportListener;
+  readonly operator?: ImportCommandHooks;
+}
+
 interface OpenOptions {
   /** Leaves out the rows that a previous import has written. */
   readonly repeats?: RepeatedRowGuard | undefined;
@@ -51,19 +59,12 @@ export class Importer {
   #unresolvedLines = new UnresolvedLines();
 
   /** @throws BadInputError for an invalid option, GraphQLHttpError if the caller may not import */
-  constructor(
-    job: FileJob,
-    {
-      format,
-      listener,
-      operator,
-    }: { format: FileFormat; listener: ImportListener; operator?: ImportCommandHooks },
-  ) {
+  constructor(job: FileJob, { format, charset, listener, operator }: ImporterOptions) {
     this.#job = job;
     this.#format = format;
     this.#findings = new Findings({ listener, onWarning: operator?.onWarning, clock: job.context.clock });
     this.#commandHooks = operator;
-    this.options = parseImportOptions(job);
+    this.options = parseImportOptions(job, charset);
     this.#forbidden = authorizeImport(job, this.options, { isByOperator: operator !== undefined });
   }
 

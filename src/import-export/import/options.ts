@@ -67,8 +67,8 @@ export interface ImportOptions {
   readonly read: FileReadOptions;
 }
 
-/** Parses the flags of the command, or the parameters of the URL. @throws BadInputError */
-export function parseImportOptions({ space, parameters }: FileJob): ImportOptions {
+/** Parses the flags of the command, or the parameters of the URL. `charset` is the default of `encoding`. @throws BadInputError */
+export function parseImportOptions({ space, parameters }: FileJob, charset?: string): ImportOptions {
   /** A switch without a value, such as `--upsert` or `?upsert`, has the empty string, which means true. */
   function parseSwitch(name: ImportParameter): boolean {
     const text = parameters.get(name) ?? 'false';
@@ -86,7 +86,7 @@ export function parseImportOptions({ space, parameters }: FileJob): ImportOption
     reformatted: parseChoice('reformatted', parameters.get('reformatted'), reformattedChoices),
     repeated: parseChoice('repeated', parameters.get('repeated'), repeatedChoices),
     previewed: previewToken === undefined ? undefined : parsePreviewToken(previewToken),
-    read: parseReadOptions((name) => parameters.get(name)),
+    read: parseReadOptions((name) => parameters.get(name) ?? (name === 'encoding' ? charset : null)),
   };
 }
 

@@ -1,9 +1,7 @@
 import { findMarkedEncoding } from '../../base/byte-order-marks.js';
-import { readChoices, createUnreadableError, type ReadChoice, type ByteSource } from './row-file.js';
+import { createUnreadableError, type ByteSource } from './row-file.js';
 
 /* Decodes an imported file. */
-
-type Encoding = ReadChoice<'encoding'>;
 
 /** The text of a file, which can be read any number of times. */
 export interface DecodedText {
@@ -15,7 +13,15 @@ export interface DecodedText {
 
 const saveAsCsv = 'in a spreadsheet, choose Save As and "CSV UTF-8"';
 
-const encodingQuestion = { option: 'encoding', choices: readChoices.encoding } as const;
+/** Offers the encodings in which spreadsheets save CSV. The option takes any other encoding too. */
+const encodingQuestion = {
+  option: 'encoding',
+  choices: [
+    ...['utf-8', 'utf-16le', 'utf-16be', 'windows-1252', 'windows-1250', 'windows-1251', 'windows-1253'],
+    ...['windows-1254', 'windows-1255', 'windows-1256', 'windows-1257', 'windows-1258', 'windows-874'],
+    ...['shift_jis', 'gbk', 'big5', 'euc-kr', 'macintosh'],
+  ],
+} as const;
 
 export const gzipSignature = '\x1F\x8B';
 
@@ -36,10 +42,7 @@ const unsupportedFormats = [
  * Opens a file in the encoding of its byte order mark, or else in `givenEncoding`, or else as UTF-8.
  * @throws UnreadableFileError
  */
-export async function openText(
-  source: ByteSource,
-  givenEncoding: Encoding | undefined,
-): Promise<DecodedText> {
+export async function openText(source: ByteSource, givenEncoding: string | undefined): Promise<DecodedText> {
   const firstBytes = await readFirstBytes(source);
   const unsupportedFormat = unsupportedFormats.find(({ signature }) => firstBytes.startsWith(signature));
   if (unsupportedFormat !== undefined)
@@ -51,7 +54,8 @@ export async function openText(
     const message = `The file is not a text file, or is UTF-16 without a byte order mark: ${saveAsCsv}, or name its encoding with --encoding`;
     throw createUnreadableError(null, message, encodingQuestion);
   }
-  return { hasUtf8Mark: markedEncoding === 'utf-8', readChunks: () => decodeStrictly(source, knownEncoding) };
+  const decoding = { encoding: knownEncoding ?? 'utf-8', isMarked: markedEncoding !== undefined };
+  return { hasUtf8Mark: markedEncoding === 'utf-8', readChunks: () => decodeStrictly(source, decoding) };
 }
 
 /** Resolves to the start of the file, as a string with one character for each byte. */
@@ -88,16 +92,15 @@ const isInvalidData = (error: unknown): boolean =>
 /** @throws UnreadableFileError with the line of the first invalid bytes */
 async function* decodeStrictly(
   source: ByteSource,
-  knownEncoding: Encoding | undefined,
+  { encoding, isMarked }: { readonly encoding: string; readonly isMarked: boolean },
 ): AsyncGenerator<string> {
-  const encoding = knownEncoding ?? 'utf-8';
   try {
     yield* decode(source, new TextDecoder(encoding, { fatal: true }));
   } catch (error) {
     if (!isInvalidData(error)) throw error;
     const line = await findInvalidLine(source, encoding);
-    if (knownEncoding === undefined) {
-      const message = `The text is not UTF-8: ${saveAsCsv}, or name its encoding with --encoding. In Western languages, Excel's plain "CSV" is windows-1252`;
+    if (!isMarked) {
+      const message = `The text is not ${encoding.toUpperCase()}: ${saveAsCsv}, or name its encoding with --encoding. In Western languages, Excel's plain "CSV" is windows-1252`;
       throw createUnreadableError(line, message, encodingQuestion);
     }
     const message = `The text is not valid ${encoding.toUpperCase()}: type its accents again, and save the file as UTF-8`;
@@ -106,7 +109,7 @@ async function* decodeStrictly(
 }
 
 /** Resolves to the number of the first line in which a lenient decoder replaces bytes. */
-async function findInvalidLine(source: ByteSource, encoding: Encoding): Promise<number> {
+async function findInvalidLine(source: ByteSource, encoding: string): Promise<number> {
   let line = 1;
   let endsWithReturn = false;
   for await (const text of decode(source, new TextDecoder(encoding))) {

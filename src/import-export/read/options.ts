@@ -55,7 +55,7 @@ export function parseReadOptions(
 
   // An option that is not given must be undefined, so that the digest of an import stays the same when an option is added.
   return {
-    encoding: choose('encoding'),
+    encoding: parseEncoding(getOption('encoding')),
     delimiter: choose('delimiter'),
     escapes: choose('escapes'),
     // Unlike in the other options, the empty string is a value here: it says that only an empty cell stands for null.
@@ -73,6 +73,15 @@ export function parseReadOptions(
     apostrophes: choose('apostrophes'),
     bounds: choose('bounds'),
   };
+}
+
+/** Returns undefined if the option is missing or empty. @throws BadInputError */
+function parseEncoding(name: string | null | undefined): string | undefined {
+  try {
+    return name ? new TextDecoder(name).encoding : undefined;
+  } catch {
+    throw new BadInputError('encoding', 'must be the name of an encoding, such as windows-1252 or shift_jis');
+  }
 }
 
 const splitAtCommas = (list: string): readonly string[] => list.split(',').filter((item) => item !== '');

@@ -12,7 +12,6 @@ export type ByteSource = () => AsyncIterable<Uint8Array>;
 
 /** The allowed values of the options that have fixed choices. Each key is the name of a flag, and of the same URL parameter. */
 export const readChoices = {
-  encoding: ['utf-8', 'utf-16le', 'utf-16be', 'windows-1252', 'windows-1250', 'windows-1251', 'macintosh'],
   delimiter: ['comma', 'semicolon', 'tab', 'pipe'],
   escapes: ['backslash', 'none'],
   decimal: ['point', 'comma'],
@@ -36,6 +35,8 @@ type OptionsWithChoices = { readonly [Name in keyof typeof readChoices]?: ReadCh
 
 /** How to read a file. For an undefined option, the import detects the value or asks the user. */
 export type FileReadOptions = Omit<OptionsWithChoices, 'header'> & {
+  /** The name of an encoding, as `TextDecoder` reports it. */
+  readonly encoding?: string | undefined;
   /** Whether the file has a header, or the number of its line. */
   readonly header?: ReadChoice<'header'> | number | undefined;
   /** The time zone of times without an offset: `UTC`, `Europe/Berlin` or `+05:30`. */
@@ -56,7 +57,7 @@ export interface FileReading {
   readonly warnings: Set<string>;
 }
 
-/** The option that settles a problem. `choices` are all its sensible values, or examples for `timezone`, or the parts of a value for `columns`. */
+/** The option that settles a problem. `choices` are all its sensible values, or examples for `timezone` and `encoding`, or the parts of a value for `columns`. */
 export interface OptionQuestion {
   readonly option: keyof FileReadOptions | 'reformatted' | 'repeated';
   readonly choices: readonly string[];
