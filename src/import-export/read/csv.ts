@@ -4,6 +4,7 @@ import { reportMistake, type FileReadContext, type RowDraft } from './columns.js
 import type { BoundColumn } from './csv-columns.js';
 import type { CsvHeader } from './csv-header.js';
 import { isBlank, type CsvRecord } from './csv-records.js';
+import { hasRowsOfNulls, isRowOfNulls, skipEmptyEnd } from './empty-end.js';
 import { GridCells } from './grid-cells.js';
 import type { GridBody } from './grid.js';
 import { getFilledField, isLabelTarget } from './headers.js';
@@ -29,8 +30,9 @@ type BoundColumns = readonly (BoundColumn | null)[];
 /** Returns a function that reads the file from its start. */
 export function createGridPass(body: GridBody, columns: BoundColumns, context: FileReadContext): FilePass {
   const reader = new RowReader(body, columns, context);
+  const table = reader.areAllNullable ? skipEmptyEnd(body, context) : body;
   return async function* startPass() {
-    for await (const records of readRecordsWithoutTotals(body)) yield () => reader.readRows(records);
+    for await (const records of readRecordsWithoutTotals(table)) yield () => reader.readRows(records);
   };
 }
 
@@ -41,7 +43,7 @@ class RowReader {
   readonly #columns: BoundColumns;
   readonly #context: FileReadContext;
   /** True if a row can consist of nulls, and so look like a blank line. */
-  readonly #areAllNullable: boolean;
+  readonly areAllNullable: boolean;
   /** True unless the user has said what `NULL` means. A marker such as `-` does not say that. */
   readonly #judgesMarkers: boolean;
   /** The markers that show a dump: `\N`, and each marker that was found in place of a number, a date or the like. */
@@ -55,7 +57,7 @@ class RowReader {
     this.#columns = columns;
     this.#context = context;
     const fields = [...context.columns.headersByField.keys()];
-    this.#areAllNullable = fields.every(({ isNullable }) => isNullable);
+    this.areAllNullable = fields.every(({ isNullable }) => isNullable);
 
     const markers = listNamedMarkers(context.options);
     this.#judgesMarkers = markers.every((marker) => doubtfulMarkers.includes(marker));
@@ -67,7 +69,7 @@ class RowReader {
       if (!this.#cells.isBelowHeader(record)) continue;
       const row = this.#readRow(record);
       if (this.#hasData(record, row)) rows.push(row);
-      else if (this.#canBeNull(record)) rows.push(this.#judgeEmptyLine(row));
+      else if (this.areAllNullable && isRowOfNulls(record, this.#body)) rows.push(this.#judgeEmptyLine(row));
     }
     return rows;
   }
@@ -75,17 +77,8 @@ class RowReader {
   /** False for a blank line that only serves as spacing. */
   #hasData(record: CsvRecord, row: RowDraft): boolean {
     if (!record.cells.every(isBlank)) return true;
-    const { hasUtf8Mark, isSheet, header } = this.#body;
-    if (header.isMissing || !(hasUtf8Mark || isSheet)) return false;
-    // With the byte order mark, the file can be an export, in which a blank line can be a real row. That is so if the only column
-    // is nullable, or if a cell has a value: a quoted empty string, or spaces. A sheet has blank records only if it looks like an export.
-    const isSingleNull = hasUtf8Mark && this.#areAllNullable && this.#columns.length === 1;
-    return isSingleNull || row.values.some((value) => value !== null);
-  }
-
-  #canBeNull({ cells }: CsvRecord): boolean {
-    if (!this.#areAllNullable || this.#body.header.isMissing) return false;
-    return cells.length === this.#columns.length && cells.every((cell) => cell === null);
+    // In an export, a quoted empty string or spaces are values.
+    return this.#body.isExport && row.values.some((value) => value !== null);
   }
 
   /**
@@ -95,7 +88,8 @@ class RowReader {
   #judgeEmptyLine(row: RowDraft): RowDraft {
     const markers = listNamedMarkers(this.#context.options);
     const isSingleColumn = this.#columns.length === 1;
-    const isRow = isSingleColumn ? markers.length > 0 : markers.includes('');
+    const isNamed = isSingleColumn ? markers.length > 0 : markers.includes('');
+    const isRow = isNamed || hasRowsOfNulls(this.#body);
     const message = isSingleColumn ? emptyLineMessage : emptyCellsMessage;
     if (!isRow) row.problems.push({ line: row.line, column: null, message });
     return row;

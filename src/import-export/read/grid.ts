@@ -57,16 +57,26 @@ export async function openCsvGrid(text: DecodedText, start: string, reading: Fil
   const starts: GridStart[] = [];
   for (const delimiter of possibleDelimiters)
     starts.push({ delimiter, records: await parseFirstRecords(start, delimiter) });
-  return { starts, openBody: (header) => openCsvBody(text, header, reading) };
+  return { starts, openBody: (header) => openCsvBody({ text, start }, header, reading) };
 }
 
 /** True for the name of a field in GraphQL, as the header of an export has. */
-export const isNameInExport = (cell: string | null): boolean => /^[a-z]\w*$/.test(cell ?? '');
+export const isNameInExport = (cell: string | null): boolean =>
+  /^[a-z]([a-zA-Z\d]|_(?![a-z\d]))*$/.test(cell ?? '');
 
-async function openCsvBody(text: DecodedText, header: CsvHeader, reading: FileReading): Promise<GridBody> {
+/** True if the first line is the header of an export, byte for byte. A byte order mark alone shows nothing: many programs write one. */
+function beginsAsExport(start: string, { cells, delimiter }: CsvHeader): boolean {
+  return cells.every(isNameInExport) && start.startsWith(`${cells.join(delimiter)}\r\n`);
+}
+
+async function openCsvBody(
+  { text, start }: { readonly text: DecodedText; readonly start: string },
+  header: CsvHeader,
+  reading: FileReading,
+): Promise<GridBody> {
   const { escapes } = reading.options;
   const { hasUtf8Mark } = text;
-  const isExport = hasUtf8Mark && header.line === 1 && header.cells.every(isNameInExport);
+  const isExport = hasUtf8Mark && beginsAsExport(start, header);
 
   const mustDetectDump = escapes === undefined && header.delimiter === '\t' && !isExport;
   const isDump = mustDetectDump ? await detectDump(text, header, reading) : escapes === 'backslash';

@@ -1,6 +1,7 @@
 import { isZipArchive, loadWorkbookReader, openContent, type ContentOptions } from './content.js';
 import { chooseHeaderByShape, listTitleWarnings, describeAssumedHeader } from './csv-header.js';
 import { findQuotedCells, isBlank, type CellKind, type CsvRecord } from './csv-records.js';
+import { hasRowsOfNulls, isRowOfNulls, skipEmptyEnd } from './empty-end.js';
 import { GridCells } from './grid-cells.js';
 import { prefersDecimalPoint, type Grid } from './grid.js';
 import { isJsonNull, maxKeys, type JsonObject, type JsonRecords } from './json-records.js';
@@ -68,14 +69,16 @@ async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set
   if (options.header === undefined && (header.isMissing || canBeRow(shape)))
     warnings.add(describeAssumedHeader(header));
 
+  const isSingleColumn = header.cells.length === 1;
+  const table = isSingleColumn ? skipEmptyEnd(body, { options, warnings }) : body;
   const gridCells = new GridCells(body, options);
   function isRow(record: CsvRecord): boolean {
     if (!gridCells.isBelowHeader(record) || gridCells.repeatsHeader(record)) return false;
     const { line, cells } = record;
-    const canBeNull =
-      !header.isMissing && header.cells.length === 1 && cells.length === 1 && cells[0] === null;
+    const canBeNull = isSingleColumn && isRowOfNulls(record, body);
     if (!canBeNull) return !cells.every(isBlank);
-    if (options.null === undefined && !body.hasUtf8Mark) throw createUnreadableError(line, emptyLineMessage);
+    if (options.null === undefined && !hasRowsOfNulls(body))
+      throw createUnreadableError(line, emptyLineMessage);
     return true;
   }
 
@@ -103,7 +106,7 @@ async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set
     prefersDecimalPoint: prefersDecimalPoint(body),
     warnings,
     async *records() {
-      for await (const records of readRecordsWithoutTotals(body)) {
+      for await (const records of readRecordsWithoutTotals(table)) {
         const rows = records.filter(isRow);
         if (!body.isSheet) for (const row of rows) noteUnquotedCells(row);
         if (rows.length > 0) yield rows.map(toTableRecord);

@@ -21,6 +21,9 @@ export type NumberFormat =
 
 export const generalFormat: NumberFormat = { kind: 'number', minIntegerDigits: 1, minFractionDigits: 0 };
 
+/** The format `@`, if the workbook declares it. Spreadsheets do not, because it is built in. */
+export const declaredTextFormat: NumberFormat = { ...generalFormat };
+
 /** The formats that a workbook uses without declaring them (ECMA-376, 18.8.30), each reduced to what matters here. */
 const builtInFormats: readonly (readonly [code: string, ids: readonly number[]])[] = [
   ['$0', [5, 6]],
@@ -55,6 +58,7 @@ function parseShownText(code: string): { leadingZeros: string; unit: string } {
 }
 
 export function parseNumberFormat(code: string): NumberFormat {
+  if (code === '@') return declaredTextFormat;
   // Later sections are for negative numbers, zero and text.
   const [pattern = ''] = code.slice(0, maxCodeLength).replaceAll(literalParts, '').split(';');
   if (pattern.includes('%')) return { kind: 'percent' };

@@ -3,6 +3,7 @@ import { countFilledCells, type CsvRecord } from '../csv-records.js';
 import { isNameInExport, maxStartRecords, type Grid, type GridBody } from '../grid.js';
 import { createUnreadableError, quoteExcerpt, type ByteSource, type FileReadOptions } from '../row-file.js';
 import { Archive } from './archive.js';
+import { declaredTextFormat } from './number-formats.js';
 import { readNumberFormats, readSharedStrings, readWorkbookIndex, type SheetEntry } from './parts.js';
 import { hasValues, parseSheet, type SheetContext } from './sheet-records.js';
 
@@ -39,11 +40,12 @@ export async function openSheetGrid(
   async function openBody(header: CsvHeader): Promise<GridBody> {
     const listedWidth = header.isMissing ? (options.columns?.length ?? 0) : 0;
     const width = Math.max(header.cells.length, listedWidth);
-    // Spreadsheets save their strings in a shared list, and an export does not.
     const hasNamesOfExport = header.cells.every((cell) =>
       isNameInExport(cell?.replace(' (UTC)', '') ?? null),
     );
-    const isExport = strings.length === 0 && header.line === 1 && hasNamesOfExport;
+    // Unlike spreadsheets, an export has no shared list of strings, and declares the format of its header.
+    const isWrittenAsExport = stringsPath === undefined && formats[1] === declaredTextFormat;
+    const isExport = isWrittenAsExport && header.line === 1 && hasNamesOfExport;
 
     async function* readRecords(): AsyncGenerator<readonly CsvRecord[]> {
       for await (const records of readSheet({ keepsBlankRows: isExport }))
