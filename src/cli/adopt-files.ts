@@ -115,17 +115,12 @@ function describeGuessedNames({ name, noun, graphqlNames }: SpaceDraft): readonl
 }
 
 function listWarnings({ survey }: SpaceDraft): readonly string[] {
-  const { columns, overlongLines, totalsLine } = survey;
+  const { columns, overlongLines } = survey;
   const warnings = [...survey.warnings];
   const isWorkbook = survey.file.fileName.toLowerCase().endsWith('.xlsx');
   if (columns.length === 1 && !isWorkbook)
     warnings.push(
       'The file has one column. To have more, it needs commas, semicolons, tabs or pipes between its cells',
-    );
-
-  if (totalsLine !== null)
-    warnings.push(
-      `Line ${totalsLine} looks like a row of totals, which can have changed the types: remove it, and repeat the command`,
     );
 
   const [firstOverlongLine] = overlongLines;

@@ -31,6 +31,10 @@ export const readingOptions: OptionDefinitions = {
     description: "remove or keep, for the apostrophe of a CSV cell such as '-5",
   },
   '--decimal': { placeholder: 'sign', description: 'point or comma, for numbers such as 1.234' },
+  '--totals': {
+    placeholder: 'action',
+    description: 'skip or keep, for a line that has the sums of the rows above it',
+  },
 };
 
 /** The commands that copy rows between a space and a file. */

@@ -25,8 +25,8 @@ interface AskedQuestion {
 
 /** These options cannot be tried with an arbitrary choice, or hide no other question. */
 const optionsWithoutTrial = ['columns', 'reformatted', 'repeated'];
-/** The answers to these options name columns or sheets, so each fits only one file. */
-const optionsForOneFile = ['columns', 'ignore', 'header', 'sheet'];
+/** The answers to these options are about columns, lines or sheets, so each fits only one file. */
+const optionsForOneFile = ['columns', 'ignore', 'header', 'sheet', 'totals'];
 /** An answer can reveal a further question a few times in a row: encoding, header, columns, order of dates, century, time zone. */
 const maxRounds = 8;
 const maxListedPlaces = 5;

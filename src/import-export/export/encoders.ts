@@ -5,6 +5,7 @@ import { fieldTypes, getFieldType } from '../../records/values/field-types.js';
 import type { FileFormat, FileJob } from '../file-job.js';
 import { escapeText, hiddenMarker, incompleteMarker } from '../markers.js';
 import { parseChoice } from '../read/options.js';
+import { TotalsFinder } from '../read/totals-finder.js';
 import type { ExportColumn } from './request.js';
 
 /** One row: a value for each column, as the API returns it in JSON. Undefined stands for a value that the caller may not read. */
@@ -37,9 +38,8 @@ const byteOrderMark = '\uFEFF';
 const createCsvEncoder: CreateEncoder = (columns, parameters) => {
   const delimiterName = parseChoice('delimiter', parameters.get('delimiter'), ['comma', 'semicolon', 'tab']);
   const delimiter = delimiters[delimiterName ?? 'comma'];
-  const decimalSign =
-    decimalSigns[parseChoice('decimal', parameters.get('decimal'), ['point', 'comma']) ?? 'point'];
-  const formatters = columns.map(({ field }) => createCellFormatter(field, decimalSign));
+  const decimal = parseChoice('decimal', parameters.get('decimal'), ['point', 'comma']) ?? 'point';
+  const formatters = columns.map(({ field }) => createCellFormatter(field, decimalSigns[decimal]));
   const titles = columns.map(({ title }) => title);
 
   function formatCells(values: ExportedValues): (string | null)[] {
@@ -50,13 +50,27 @@ const createCsvEncoder: CreateEncoder = (columns, parameters) => {
     });
   }
 
-  function formatLines(records: (string | null)[][]): string {
-    return stringify(records, { delimiter, record_delimiter: 'windows', quoted_match: needsQuotes });
+  function formatLines(records: (string | null)[][], { quoted } = { quoted: false }): string {
+    return stringify(records, { delimiter, record_delimiter: 'windows', quoted, quoted_match: needsQuotes });
+  }
+
+  // An import asks about a row without an id that has the sums of the rows above it, unless quotes mark its numbers.
+  const amounts = columns.flatMap(({ field }, index) =>
+    isNumber(field) && !field.isKey && field.references === null ? index : [],
+  );
+  const hasIds = columns.some(({ field }) => field.isKey && field.isSerial && field.references === null);
+  const finder = hasIds ? null : new TotalsFinder({ amounts, keys: [], decimal });
+
+  function encodeRows(rows: readonly ExportedValues[]): string {
+    const records = rows.map(formatCells);
+    const addsUp = records.map((cells) => finder?.add({ line: 0, cells }) === true);
+    if (!addsUp.includes(true)) return formatLines(records);
+    return records.map((cells, index) => formatLines([cells], { quoted: addsUp[index] === true })).join('');
   }
 
   return {
     head: byteOrderMark + formatLines([titles]),
-    encodeRows: (rows) => formatLines(rows.map(formatCells)),
+    encodeRows,
     encodeFailure(reason) {
       const reasonInOneCell = reason.replaceAll(/[\s",;]+/g, ' ');
       return `${incompleteMarker} ${reasonInOneCell}\r\n`;
@@ -64,12 +78,13 @@ const createCsvEncoder: CreateEncoder = (columns, parameters) => {
   };
 };
 
+const isNumber = (field: SpaceField): boolean => fieldTypes[field.type].numberKind !== undefined;
+
 function createCellFormatter(field: SpaceField, decimalSign: string): (value: unknown) => string {
   if (getFieldType(field).input === 'json') return (value) => escapeText(JSON.stringify(value));
 
   // Strings get an apostrophe if a spreadsheet would run them as formulas. Numbers do not: `-5` must stay a number.
-  const isNumber = fieldTypes[field.type].numberKind !== undefined;
-  if (isNumber) return (value) => String(value).replace('.', decimalSign);
+  if (isNumber(field)) return (value) => String(value).replace('.', decimalSign);
   return (value) => escapeText(String(value));
 }
 

@@ -25,6 +25,8 @@ export interface FileReadContext extends FileReading {
   readonly headers: HeaderMatcher;
   readonly columns: ColumnRegistry;
   readonly mapping: ColumnMapping;
+  /** The primary key and the other unique keys of the space. */
+  readonly keys: readonly (readonly SpaceField[])[];
 }
 
 /** A row of an imported file, which collects values and problems while its cells are read. */

@@ -141,8 +141,8 @@ class RecordParser {
   /** `start` is within the quotes. Returns the position after the cell, or the end of the line if the quote stays open. */
   #readQuotedCell(text: string, start: number): number {
     const closingQuote = findClosingQuote(text, start);
-    const parts = text.slice(start, closingQuote ?? text.length).split('""');
-    const content = (this.#openCell ?? '') + parts.join('"');
+    const part = text.slice(start, closingQuote ?? text.length);
+    const content = (this.#openCell ?? '') + (part.includes('"') ? part.split('""').join('"') : part);
     if (closingQuote === null) {
       this.#openCell = content;
       return text.length;

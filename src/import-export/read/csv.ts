@@ -20,7 +20,7 @@ import {
   describeKeptMarker,
 } from './null-markers.js';
 import { maxProblemsPerLine, CellMistake, readChoices, quoteExcerpt, type FilePass } from './row-file.js';
-import { readRecordsWithoutTotals } from './totals.js';
+import { findColumnRoles, skipTotals } from './totals.js';
 
 /* Reads the rows of a CSV file or of a sheet. */
 
@@ -30,9 +30,10 @@ type BoundColumns = readonly (BoundColumn | null)[];
 /** Returns a function that reads the file from its start. */
 export function createGridPass(body: GridBody, columns: BoundColumns, context: FileReadContext): FilePass {
   const reader = new RowReader(body, columns, context);
-  const table = reader.areAllNullable ? skipEmptyEnd(body, context) : body;
+  const filledBody = reader.areAllNullable ? skipEmptyEnd(body, context) : body;
+  const table = skipTotals(filledBody, findColumnRoles(body, columns, context.keys), context);
   return async function* startPass() {
-    for await (const records of readRecordsWithoutTotals(table)) yield () => reader.readRows(records);
+    for await (const records of table.readRecords()) yield () => reader.readRows(records);
   };
 }
 

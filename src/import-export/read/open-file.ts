@@ -1,4 +1,5 @@
 import { listInputFields, type Space } from '../../records/model/space.js';
+import { listUpsertKeys } from '../../records/query/upserts.js';
 import { findTimeZoneOffsets } from '../../records/values/zone-offsets.js';
 import { parseColumnMapping } from './column-mapping.js';
 import { ColumnRegistry, type FileReadContext } from './columns.js';
@@ -58,7 +59,8 @@ export async function openFile(space: Space, source: ByteSource, options: OpenOp
   const ambiguities: Ambiguities = { cellCount: 0, unsettledColumns: new Set() };
   const { warnings } = content;
   const columns = new ColumnRegistry(space, { ...options, zone, ambiguities }, warnings);
-  const context = { headers, columns, options, warnings, mapping: parseColumnMapping(options.columns) };
+  const mapping = parseColumnMapping(options.columns);
+  const context = { headers, columns, options, warnings, mapping, keys: listUpsertKeys(space) };
   const limit = { source, maxRows: options.maxRows ?? Infinity };
   const file =
     content.kind === 'json'

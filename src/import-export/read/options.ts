@@ -21,6 +21,7 @@ export const readOptionNames = [
   'controls',
   'apostrophes',
   'bounds',
+  'totals',
 ] as const satisfies readonly (keyof FileReadOptions)[];
 
 /** The options whose uses add up, each with the separator that joins the values of its uses. */
@@ -72,6 +73,7 @@ export function parseReadOptions(
     controls: choose('controls'),
     apostrophes: choose('apostrophes'),
     bounds: choose('bounds'),
+    totals: choose('totals'),
   };
 }
 

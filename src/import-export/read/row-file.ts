@@ -27,6 +27,8 @@ export const readChoices = {
   apostrophes: ['remove', 'keep'],
   /** Allows an array of PostgreSQL to lose its bounds, such as `[0:1]`. */
   bounds: ['drop'],
+  /** Whether a line with the sums of the rows above it is left out, or is a row. */
+  totals: ['skip', 'keep'],
 } as const;
 
 export type ReadChoice<Name extends keyof typeof readChoices> = (typeof readChoices)[Name][number];
@@ -119,6 +121,15 @@ const controlCharacters = /[\p{Cc}\p{Cf}]/gu;
 export function quoteExcerpt(text: string): string {
   const excerpt = text.length > maxQuotedLength ? `${text.slice(0, maxQuotedLength)}…` : text;
   return JSON.stringify(excerpt).replace(controlCharacters, '\uFFFD');
+}
+
+const maxListedLines = 5;
+
+/** Returns `line 4`, or `lines 4, 7, 8`. */
+export function formatLines(lines: readonly number[]): string {
+  const listed = lines.slice(0, maxListedLines).join(', ');
+  const rest = lines.length > maxListedLines ? ` and ${lines.length - maxListedLines} more` : '';
+  return `${lines.length === 1 ? 'line' : 'lines'} ${listed}${rest}`;
 }
 
 /** The largest file to import, and the most that a workbook may unpack to. It equals the default memory of a Tarantool node (`memtx.memory`). */

@@ -8,7 +8,7 @@ import { isJsonNull, maxKeys, type JsonObject, type JsonRecords } from './json-r
 import { emptyLineMessage, listNamedMarkers } from './null-markers.js';
 import { CellMistake, createUnreadableError, type ByteSource, type FileReadOptions } from './row-file.js';
 import { assertNoUnits, detectShape, canBeRow } from './table-shape.js';
-import { readRecordsWithoutTotals } from './totals.js';
+import { guessColumnRoles, skipTotals } from './totals.js';
 
 /* Reads a file without a space, by the code that also reads it for an import. */
 
@@ -70,7 +70,8 @@ async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set
     warnings.add(describeAssumedHeader(header));
 
   const isSingleColumn = header.cells.length === 1;
-  const table = isSingleColumn ? skipEmptyEnd(body, { options, warnings }) : body;
+  const filledBody = isSingleColumn ? skipEmptyEnd(body, { options, warnings }) : body;
+  const table = skipTotals(filledBody, guessColumnRoles(body), { options, warnings });
   const gridCells = new GridCells(body, options);
   function isRow(record: CsvRecord): boolean {
     if (!gridCells.isBelowHeader(record) || gridCells.repeatsHeader(record)) return false;
@@ -106,7 +107,7 @@ async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set
     prefersDecimalPoint: prefersDecimalPoint(body),
     warnings,
     async *records() {
-      for await (const records of readRecordsWithoutTotals(table)) {
+      for await (const records of table.readRecords()) {
         const rows = records.filter(isRow);
         if (!body.isSheet) for (const row of rows) noteUnquotedCells(row);
         if (rows.length > 0) yield rows.map(toTableRecord);

@@ -1,84 +1,115 @@
-import { parseLocalizedNumber } from '../../base/localized-numbers.js';
-import { isBlank, type CsvRecord } from './csv-records.js';
+import type { SpaceField } from '../../records/model/space.js';
+import { fieldTypes } from '../../records/values/field-types.js';
+import { toNameStem } from '../folder/derived-names.js';
+import type { BoundColumn } from './csv-columns.js';
+import { findQuotedCells, type CsvRecord } from './csv-records.js';
 import type { GridBody } from './grid.js';
-import { createUnreadableError, readChoices } from './row-file.js';
+import { getFilledField } from './headers.js';
+import { createUnreadableError, formatLines, readChoices, type FileReading } from './row-file.js';
+import { TotalsFinder, type TotalsColumns } from './totals-finder.js';
 
-/* Recognizes the rows of totals in a table. As stored rows, they would double each sum. */
+/* Keeps rows of totals out of a table. As stored rows, they would double each sum. A sheet has skipped those with formulas already. */
 
-const totalsLabel =
-  /^\s*(grand |sub-?)?(totals?|sum|(zwischen|gesamt)?summe|gesamt|totale|totaal)(?![\p{L}\d_])/iu;
+type ColumnRoles = Omit<TotalsColumns, 'decimal'>;
 
-/** A file can have rounded numbers, and the sum of their exact values. */
-const sumTolerance = 0.001;
-
-/** True if the first filled cell begins with a word such as `Total`. */
-export function hasTotalsLabel(cells: readonly (string | null | undefined)[]): boolean {
-  return totalsLabel.test(cells.find((cell) => !isBlank(cell ?? null)) ?? '');
+/** Tells the roles of columns that have no fields. Tables have their ids in the first column, or in the column `id`. */
+export function guessColumnRoles({ header }: GridBody): ColumnRoles {
+  const names = header.cells.map((cell) => toNameStem(cell ?? ''));
+  return {
+    amounts: names.flatMap((name, index) => (index === 0 || /(^|_)id$/.test(name) ? [] : index)),
+    keys: names.flatMap((name, index) => (index === 0 || name === 'id' ? [[index]] : [])),
+  };
 }
 
-/** Streams the records of a grid. After the last record, rejects with UnreadableFileError if a record sums up the rows above it. */
-export async function* readRecordsWithoutTotals(body: GridBody): AsyncGenerator<readonly CsvRecord[]> {
-  let width = 0;
-  for await (const records of body.readRecords()) {
-    for (const { cells } of records) if (hasTotalsLabel(cells)) width = Math.max(width, cells.length);
-    yield records;
-  }
+/** `keys` are the unique keys of the space. */
+export function findColumnRoles(
+  body: GridBody,
+  columns: readonly (BoundColumn | null)[],
+  keys: readonly (readonly SpaceField[])[],
+): ColumnRoles {
+  const fields = columns.map((column) => column && getFilledField(column.target));
+  const keyFields = keys.flat();
+  const isAmount = (field: SpaceField) =>
+    fieldTypes[field.type].numberKind !== undefined &&
+    field.references === null &&
+    !keyFields.includes(field);
+  const keyColumns = keys.map((key) => key.map((field) => fields.indexOf(field)));
 
-  // The label alone proves nothing: a company or a translated word can be `Total`.
-  const line = width === 0 ? null : await findLineWithSum(body, width);
-  if (line === null) return;
-  throw createUnreadableError(
-    line,
-    'This line has the totals of the rows above it: remove all such lines. If it is a row, move it up',
-  );
+  const guessed = guessColumnRoles(body);
+  const hasNoField = (index: number) => !fields[index];
+  return {
+    amounts: [...fields.keys()].filter((index) =>
+      fields[index] ? isAmount(fields[index]) : guessed.amounts.includes(index),
+    ),
+    keys: [
+      ...keyColumns.filter((key) => !key.includes(-1)),
+      ...guessed.keys.filter((key) => key.every(hasNoField)),
+    ],
+  };
 }
 
-class Sum {
-  #value = 0;
-  #count = 0;
+/**
+ * Returns the body without the records that look like totals. Unless the option `totals` says what they are, its reader rejects with
+ * UnreadableFileError after the last record.
+ */
+export function skipTotals(body: GridBody, roles: ColumnRoles, { options, warnings }: FileReading): GridBody {
+  const { header, isExport, isSheet } = body;
+  if (options.totals === 'keep' || roles.amounts.length === 0 || (isExport && isSheet)) return body;
 
-  add(number: number): void {
-    this.#value += number;
-    if (number !== 0) this.#count += 1;
+  const decimal = options.decimal ?? (header.delimiter === ';' ? 'comma' : 'point');
+  const firstRowLine = header.isMissing ? header.line : header.line + 1;
+
+  /** Returns a function that takes the next chunk, and returns the lines that have totals if no other chunk follows. */
+  function startSearch(): (records: readonly CsvRecord[]) => readonly number[] {
+    const finder = new TotalsFinder({ ...roles, decimal });
+    let hasOnlyRows = false;
+    return (records) => {
+      hasOnlyRows ||= records.some(
+        (record) => record.line >= firstRowLine && finder.add(record) && isMarkedAsRow(record),
+      );
+      return hasOnlyRows ? [] : finder.listLines();
+    };
   }
 
-  /** A single number above an equal number is no sum. */
-  equals(number: number): boolean {
-    return (
-      number !== 0 &&
-      this.#count > 1 &&
-      Math.abs(this.#value - number) <= sumTolerance * Math.abs(this.#value)
-    );
+  /** An export puts needless quotes around the numbers of a row that adds up. A spreadsheet that saves the file again drops them. */
+  function isMarkedAsRow({ raw, cells }: CsvRecord): boolean {
+    const isQuoted = isExport && raw !== undefined ? findQuotedCells(raw, header) : [];
+    return roles.amounts.some((index) => isQuoted[index] && !cells[index]?.includes(header.delimiter));
   }
-}
 
-/** Resolves to the first line with a label that has a sum of one of the first columns: of all rows, or of those since the last label. */
-async function findLineWithSum(body: GridBody, width: number): Promise<number | null> {
-  const columns = readChoices.decimal.flatMap((decimalSign) =>
-    Array.from({ length: width }, (_, index) => ({
-      index,
-      decimalSign,
-      total: new Sum(),
-      subtotal: new Sum(),
-    })),
-  );
+  async function searchWholeFile(): Promise<ReadonlySet<number>> {
+    const search = startSearch();
+    let lines: readonly number[] = [];
+    for await (const records of body.readRecords()) lines = search(records);
+    if (options.totals === 'skip' && lines.length > 0)
+      warnings.add(`The totals in ${formatLines(lines)} are skipped`);
+    return new Set(lines);
+  }
 
-  const { header } = body;
-  const isRow = ({ line }: CsvRecord) => (header.isMissing ? line >= header.line : line > header.line);
-  for await (const records of body.readRecords()) {
-    for (const { line, cells } of records.filter(isRow)) {
-      const hasLabel = hasTotalsLabel(cells);
-      for (const column of columns) {
-        const number = Number(
-          parseLocalizedNumber(cells[column.index]?.trim() ?? '', column.decimalSign) ?? 0,
-        );
-        if (!hasLabel) {
-          column.total.add(number);
-          column.subtotal.add(number);
-        } else if (column.total.equals(number) || column.subtotal.equals(number)) return line;
-        else column.subtotal = new Sum();
-      }
+  let totalsLines: ReadonlySet<number> | undefined;
+  async function* readRecords(): AsyncGenerator<readonly CsvRecord[]> {
+    if (options.totals === 'skip') totalsLines ??= await searchWholeFile();
+
+    // The search goes along with the first pass, so a file without totals is not read once more.
+    const search = startSearch();
+    for await (const records of body.readRecords()) {
+      if (totalsLines === undefined && search(records).length > 0) totalsLines = await searchWholeFile();
+      yield totalsLines?.size ? records.filter(({ line }) => !totalsLines?.has(line)) : records;
     }
+    totalsLines ??= new Set();
+    if (options.totals === undefined && totalsLines.size > 0) throw askAboutTotals([...totalsLines]);
   }
-  return null;
+  return { ...body, readRecords };
+}
+
+function askAboutTotals(lines: readonly number[]): Error {
+  const fact =
+    lines.length === 1
+      ? 'This line has the sum of the rows above it'
+      : `The sums of the rows above them are in ${formatLines(lines)}`;
+  const advice = 'use --totals skip to leave out such totals, or --totals keep to import them as rows';
+  return createUnreadableError(lines[0] ?? null, `${fact}: ${advice}`, {
+    option: 'totals',
+    choices: readChoices.totals,
+  });
 }

@@ -591,8 +591,8 @@ test('a file with a row of totals gets no space', async () => {
     'firms.csv': 'name,n\nShell,5\nEni,6\nTotal,7\n',
   });
   expect(Object.keys(spaces)).toEqual(['firms']);
-  expect(report).toContain('data/sales.csv:4: This line has the totals of the rows above it');
-  expect(report).toContain('data/firms.csv: warning: Line 4 looks like a row of totals');
+  expect(report).toContain('data/sales.csv:4: This line has the sum of the rows above it: use --totals skip');
+  expect(report).not.toContain('data/firms.csv');
 });
 
 test('files that differ only in their ending get a space each', async () => {

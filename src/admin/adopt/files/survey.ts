@@ -5,7 +5,6 @@ import type { ContentOptions } from '../../../import-export/read/content.js';
 import { isBlank } from '../../../import-export/read/csv-records.js';
 import { createUnreadableError } from '../../../import-export/read/row-file.js';
 import { openTable, type Table, type TableRecord } from '../../../import-export/read/table.js';
-import { hasTotalsLabel } from '../../../import-export/read/totals.js';
 import { ColumnProfile } from './column-profile.js';
 import { cellTypes, scalarTypes } from './probes.js';
 
@@ -41,8 +40,6 @@ export interface TableSurvey {
   readonly unquotedColumns: ReadonlySet<number>;
   /** The lines of the rows with more cells than the header. Their cells can be in the wrong columns, so nothing is inferred from them. */
   readonly overlongLines: ReadonlySet<number>;
-  /** The line of the last row, if that row has a label such as `Total`. With the sum of the other rows, the file is refused. */
-  readonly totalsLine: number | null;
   /** Reads the rows again, including the overlong ones. */
   records(): AsyncIterable<readonly TableRecord[]>;
 }
@@ -79,7 +76,6 @@ export async function surveyTable(
     hasNulls: columns.some(({ profile }) => profile.valueCount + profile.blankCount < profiles.rowCount),
     unquotedColumns: table.unquotedColumns,
     overlongLines: profiles.overlongLines,
-    totalsLine: findTotalsLine(profiles.lastRecord),
     async *records() {
       for await (const records of table.records()) {
         signal.throwIfAborted();
@@ -89,9 +85,6 @@ export async function surveyTable(
   };
 }
 
-const findTotalsLine = (record: TableRecord | null): number | null =>
-  record !== null && hasTotalsLabel(record.cells) ? record.line : null;
-
 function isOverlong({ cells }: TableRecord, { headers }: Table): boolean {
   if (headers === null || cells.length <= headers.length) return false;
   return cells.slice(headers.length).some((cell) => !isBlank(cell ?? null));
@@ -100,7 +93,6 @@ function isOverlong({ cells }: TableRecord, { headers }: Table): boolean {
 /** Has a profile for each column. New columns can appear in any row of a JSON file, or of a file without a header. */
 class TableProfile {
   rowCount = 0;
-  lastRecord: TableRecord | null = null;
   readonly overlongLines = new Set<number>();
   readonly #table: Table;
   readonly #settings: CellSettings;
@@ -123,7 +115,6 @@ class TableProfile {
     if (this.overlongLines.has(line)) return;
 
     this.rowCount += 1;
-    this.lastRecord = record;
     for (const [position, text] of cells.entries()) {
       if (text == null) continue;
       // The option `decimal` is about numbers in text. A number of JSON or of a sheet always comes with a point.

@@ -1,6 +1,6 @@
 /* Reads the rows of one sheet, including its hidden rows and columns. Of merged cells, only the first has the value. */
 import { isBlank, type CellKind, type CsvRecord } from '../csv-records.js';
-import { createUnreadableError, maxFileBytes, quoteExcerpt } from '../row-file.js';
+import { createUnreadableError, formatLines, maxFileBytes, quoteExcerpt } from '../row-file.js';
 import { createDamagedError, createTooLargeError } from './archive.js';
 import { formatDateCell, formatNumberCell, generalFormat, type NumberFormat } from './number-formats.js';
 import type { WorkbookIndex } from './parts.js';
@@ -13,6 +13,8 @@ export interface SheetContext extends Pick<WorkbookIndex, 'dateSystem' | 'needsC
   readonly warnings: Set<string>;
   /** True for an export, in which a row of blank cells is a stored row. */
   readonly keepsBlankRows: boolean;
+  /** True to read a row whose formulas sum other rows like any row. */
+  readonly keepsTotals: boolean;
 }
 
 /** Bounds the memory, because a few bytes can put a cell into the last of 16,384 columns. */
@@ -38,9 +40,24 @@ function parseColumnIndex(reference: string): number {
   return number - 1;
 }
 
+/** Matches the formula in the total row of an Excel table, such as `SUBTOTAL(109,Table1[Price])`. */
+const tableTotal = /^SUBTOTAL\(1\d\d,[^[\]]*\[[^[\]]*\]\)$/;
+/** Captures the cells of `SUM(D2:D18)` and of `SUBTOTAL(9,D2:D18)`. */
+const sumFunction = /^(?:SUM\(|SUBTOTAL\(\d+,)(.*)\)$/i;
+
+/** True if a formula sums several cells of its own column, and nothing else. `D3+$D$1` is a step in a series, and no sum. */
+function sumsOwnColumn(formula: string, columnIndex: number): boolean {
+  const text = formula.replace(/^[=+]+/, '');
+  const terms = sumFunction.exec(text)?.[1]?.replaceAll('$', '').split(/[:,+]/) ?? text.split('+');
+  const isInColumn = (term: string) => /^[A-Z]+\d+$/.test(term) && parseColumnIndex(term) === columnIndex;
+  return tableTotal.test(text) || (terms.length > 1 && terms.every((term) => isInColumn(term.trim())));
+}
+
 /** Turns the XML of a sheet into records. A row without values gives no record, except in an export. */
 class SheetListener implements XmlListener {
   readonly records: CsvRecord[] = [];
+  /** The lines that were skipped because their formulas sum other rows. */
+  readonly totalsLines: number[] = [];
   readonly #context: SheetContext;
   readonly #collector = new StringCollector();
   #line = 0;
@@ -51,7 +68,14 @@ class SheetListener implements XmlListener {
   readonly #units = new Map<number, string>();
   #columnIndex = -1;
   #cellAttributes: Attributes = {};
-  #hasFormula = false;
+  /** The formula of the current cell, or null. It is empty if the cell shares the formula of an earlier cell. */
+  #formula: string | null = null;
+  #isInFormula = false;
+  /** How many cells of the current row sum their columns, and how many have numbers without a formula. */
+  #sumCount = 0;
+  #constantCount = 0;
+  /** The first cell of the current row whose formula has no saved result. */
+  #uncalculatedCell: string | null = null;
   /** The length of all cells so far. Many cells can refer to one long string, so the size of the XML does not limit that length. */
   #totalLength = 0;
 
@@ -60,23 +84,36 @@ class SheetListener implements XmlListener {
   }
 
   onOpen(name: string, getAttributes: () => Attributes): void {
+    this.#isInFormula = name === 'f';
     if (name === 'c') this.#beginCell(getAttributes());
     else if (name === 'row') this.#beginRow(getAttributes());
-    else if (name === 'f') this.#hasFormula = true;
+    else if (name === 'f') this.#formula = '';
     else this.#collector.onOpen(name);
   }
 
   onText(text: string): void {
-    this.#collector.onText(text);
+    if (this.#isInFormula) this.#formula += text;
+    else this.#collector.onText(text);
   }
 
   onClose(name: string): void {
+    this.#isInFormula = false;
     this.#collector.onClose(name);
     if (name === 'c') this.#finishCell();
     else if (name === 'row') this.#finishRow();
   }
 
   #finishRow(): void {
+    // A row of data can have the sum of another table beside it.
+    if (!this.#context.keepsTotals && this.#sumCount >= Math.max(1, this.#constantCount)) {
+      this.totalsLines.push(this.#line);
+      return;
+    }
+    if (this.#uncalculatedCell !== null) {
+      const message = `The formula in ${this.#uncalculatedCell.slice(0, 10)} has no saved result: open the file in a spreadsheet, recalculate it, and save it`;
+      throw createUnreadableError(this.#line, message);
+    }
+
     const hasValue = [...this.#cells.values()].some(({ text }) => !isBlank(text));
     const hasCells = this.#columnIndex >= 0;
     if (!hasValue && !(hasCells && this.#context.keepsBlankRows)) return;
@@ -100,20 +137,25 @@ class SheetListener implements XmlListener {
     this.#line = line;
     this.#cells.clear();
     this.#columnIndex = -1;
+    this.#sumCount = 0;
+    this.#constantCount = 0;
+    this.#uncalculatedCell = null;
   }
 
   #beginCell(attributes: Attributes): void {
     const reference = attributes['r'];
     this.#columnIndex = reference === undefined ? this.#columnIndex + 1 : parseColumnIndex(reference);
     this.#cellAttributes = attributes;
-    this.#hasFormula = false;
+    this.#formula = null;
   }
 
   #finishCell(): void {
     const cell = this.#readCell(this.#collector.take());
+    const index = this.#columnIndex;
+    if (this.#formula === null && cell?.kind === 'number') this.#constantCount += 1;
+    if (this.#formula && sumsOwnColumn(this.#formula, index)) this.#sumCount += 1;
     if (cell === null) return;
 
-    const index = this.#columnIndex;
     if (index < 0) throw createDamagedError('a cell has no column');
     if (index >= maxColumns)
       throw createUnreadableError(
@@ -134,10 +176,7 @@ class SheetListener implements XmlListener {
     const lacksResult = this.#context.needsCalculation
       ? /^0?$/.test(stored) && type !== 'b'
       : stored === '' && type !== 'str';
-    if (this.#hasFormula && lacksResult) {
-      const message = `The formula in ${reference.slice(0, 10)} has no saved result: open the file in a spreadsheet, recalculate it, and save it`;
-      throw createUnreadableError(this.#line, message);
-    }
+    if (this.#formula !== null && lacksResult) this.#uncalculatedCell ??= reference;
     if (stored === '') return null;
 
     if (type === 'n') return this.#readNumber(stored);
@@ -190,6 +229,12 @@ export async function* parseSheet(
   for await (const _ of parseXml(chunks, listener)) {
     if (listener.records.length > 0) yield listener.records.splice(0);
   }
+
+  const { totalsLines } = listener;
+  if (totalsLines.length > 0)
+    context.warnings.add(
+      `The formulas in ${formatLines(totalsLines)} sum other rows, so these totals are skipped. To import them, use --totals keep`,
+    );
 }
 
 /** Resolves to true as soon as a cell of the sheet has a value. */

@@ -34,8 +34,9 @@ export async function openSheetGrid(
 
   const strings = await readSharedStrings(archive, stringsPath);
   const formats = await readNumberFormats(archive, stylesPath);
+  const context = { ...settings, strings, formats, warnings, keepsTotals: options.totals === 'keep' };
   const readSheet = ({ keepsBlankRows }: Pick<SheetContext, 'keepsBlankRows'>) =>
-    parseSheet(archive.readText(sheet.path), { strings, formats, warnings, keepsBlankRows, ...settings });
+    parseSheet(archive.readText(sheet.path), { ...context, keepsBlankRows });
 
   async function openBody(header: CsvHeader): Promise<GridBody> {
     const listedWidth = header.isMissing ? (options.columns?.length ?? 0) : 0;

@@ -19,7 +19,13 @@ import type { UploadSource } from './use-import.js';
 const typingPauseMs = 300;
 
 /** The import options for text that was copied from this console. Its format is known, so the user need not be asked. */
-const consoleFormat = { decimal: 'point', null: emptyAnswer, escapes: 'none', apostrophes: 'remove' };
+const consoleFormat = {
+  decimal: 'point',
+  null: emptyAnswer,
+  escapes: 'none',
+  apostrophes: 'remove',
+  totals: 'keep',
+};
 
 interface Props {
   readonly space: SpaceDescription;

@@ -26,6 +26,7 @@ const optionTitles: Readonly<Record<string, string>> = {
   controls: 'Control characters',
   apostrophes: 'Apostrophes before -, +, = or @',
   bounds: 'Bounds of arrays',
+  totals: 'Lines with sums',
   columns: 'References',
   header: 'First line',
 };
@@ -65,6 +66,8 @@ const choiceLabels: Readonly<Record<string, string>> = {
   'apostrophes remove': 'Remove them',
   'apostrophes keep': 'Keep them',
   'bounds drop': 'Keep only the items',
+  'totals skip': 'Skip them as totals',
+  'totals keep': 'Import them as rows',
   'header yes': 'Is a header',
   'header no': 'Is a row',
 };
@@ -72,6 +75,7 @@ const choiceLabels: Readonly<Record<string, string>> = {
 /** The choices of the options that the gateway can guess. It reports a guess in a warning, which lists no choices. */
 const choicesByGuessableOption: Readonly<Record<string, readonly string[]>> = {
   escapes: ['backslash', 'none'],
+  totals: ['skip', 'keep'],
   null: ['NULL', '\\N', 'null', emptyAnswer],
 };
 
