@@ -222,6 +222,8 @@ export class Importer {
     this.#unresolvedLines = unresolvedLines;
     const wholeFile = await openFileWithLabels(job, source, {
       ...readOptions,
+      // An upsert compares such numbers with the stored numbers.
+      asksAboutRounding: options.upsertKey === null && options.reformatted !== 'write',
       labelFallback,
       unresolvedLines,
     });

@@ -12,6 +12,8 @@ export interface CellSettings extends FileReadOptions {
   readonly ambiguities: Ambiguities;
   /** True if the import skips invalid rows. A cell that is invalid without an option is then a plain problem, and no question. */
   readonly skipsInvalid?: boolean | undefined;
+  /** True to ask about a number such as `1.23457E+11`, which a spreadsheet can have rounded. */
+  readonly asksAboutRounding?: boolean | undefined;
   /** True if the option `columns` has chosen the field of this column. */
   readonly isMapped?: boolean | undefined;
   /** The labels by which the caller can give references. */

@@ -15,6 +15,7 @@ import { createDateParser, createDateTimeParser } from './date-cells.js';
 import { isTooDeep, tooDeepReason } from './json-text.js';
 import { createDecimalParser, createFloatParser, createIntegerParser } from './number-cells.js';
 import { parsePostgresArray } from './postgres-arrays.js';
+import { respell } from './respellings.js';
 import { explainRoundedJson, findRoundedNumberInJson } from './rounded-numbers.js';
 import { CellMistake, readChoices } from './row-file.js';
 
@@ -76,6 +77,15 @@ function createParsingReader(column: CellColumn, createParser: CreateParser): Ce
   const isDateTime = getFieldType(field) === fieldTypes.datetime;
   const emptyValue = chooseEmptyValue(field);
   const validate = createInputValidator(field);
+  // An id such as `RM12` is no amount of money.
+  const isNumericId =
+    (field.isKey || field.references !== null) && fieldTypes[field.type].numberKind !== undefined;
+
+  function parseInAnySpelling(text: string): unknown {
+    const input = parse(text);
+    const respelled = input instanceof CellMistake && !isNumericId ? respell(text, field.type) : text;
+    return respelled === text ? input : parse(respelled);
+  }
 
   return (cell) => {
     if (cell === '') return emptyValue;
@@ -83,7 +93,7 @@ function createParsingReader(column: CellColumn, createParser: CreateParser): Ce
     if (text === '') return null;
 
     // Full-width characters become ASCII (`１２` is `12`), except in JSON, whose strings must stay as they are.
-    const input = parse(isJson ? text : toHalfWidth(text));
+    const input = isJson ? parse(text) : parseInAnySpelling(toHalfWidth(text));
     // A datetime field has no declared limits, so validation would only parse the same time again.
     if (isDateTime && typeof input === 'string') return input;
 
@@ -139,10 +149,14 @@ const wordSeparators = /\b[\s-]+\b/g;
 const toSnakeCase = (text: string): string => text.trim().toLowerCase().replace(wordSeparators, '_');
 
 // Both lists include the words that spreadsheets save in other languages.
-const wordsForTrue = new Set(
-  'true t yes y on 1 x wahr ja vrai oui verdadero sí si vero waar verdadeiro sim'.split(' '),
-);
-const wordsForFalse = new Set('false f no n off 0 falsch nein faux non falso onwaar nee não'.split(' '));
+const wordsForTrue = new Set([
+  ...'true t yes y on 1 x wahr ja vrai oui verdadero sí si vero waar verdadeiro sim'.split(' '),
+  ...'prawda pravda истина sant sand sann tosi igaz doğru'.split(' '),
+]);
+const wordsForFalse = new Set([
+  ...'false f no n off 0 falsch nein faux non falso onwaar nee não'.split(' '),
+  ...'fałsz nepravda ложь falskt falsk usann epätosi hamis yanliş'.split(' '),
+]);
 
 function parseBoolean(text: string): boolean | CellMistake {
   const word = text.toLowerCase();
@@ -173,7 +187,7 @@ function parseBytes(text: string): string | CellMistake {
   return Buffer.from(digits, 'hex').toString('base64');
 }
 
-/** Reads JSON, and the arrays of PostgreSQL. Only `{}` is both, and as JSON it would be no list. */
+/** Reads JSON, and the arrays of PostgreSQL. Only the empty `{}` is both, and as JSON it would be no list. */
 function createArrayParser(settings: CellSettings, field: SpaceField): CellParser {
   const parseJsonCell = createJsonParser(settings, field);
   return (text) => {

@@ -1,8 +1,8 @@
+import { currencyPattern } from './respellings.js';
 import { CellMistake, type FileReadOptions } from './row-file.js';
 
-const currencySymbol = /\p{Sc}/u;
-/** A test for `currencySymbol` is slow, and the dollar sign is the only such symbol in ASCII. */
-const dollarOrBeyondAscii = /[$\x80-\uffff]/;
+/** A search for a currency is slow, and most numbers have no such character. */
+const currencyCharacter = /[$A-Za-z\x80-\uffff]/;
 
 /** Notices that the numbers of one column have different units. The import drops units, so the stored numbers would not show that. */
 export class ColumnUnits {
@@ -21,9 +21,9 @@ export class ColumnUnits {
   }
 
   #findOtherCurrency(text: string): CellMistake | null {
-    if (!dollarOrBeyondAscii.test(text)) return null;
+    if (!currencyCharacter.test(text)) return null;
 
-    const currency = currencySymbol.exec(text)?.[0];
+    const currency = currencyPattern.exec(text)?.[0].replace('.', '');
     this.#firstCurrency ??= currency;
     if (currency === undefined || currency === this.#firstCurrency) return null;
     return new CellMistake(

@@ -103,17 +103,29 @@ export function chooseHeaderByShape(shape: TableShape, hasHeader: ReadChoice<'he
   const isFirstARow = hasHeader === 'no' || (hasHeader === 'yes' && shape.firstIs === 'row');
   const first = (isFirstARow ? shape.sparseRows[0] : undefined) ?? shape.first;
   const titles = shape.titles.filter(({ line }) => line < first.line);
-  const header = { ...first, delimiter, titles, isPadded: isPadded(shape.first), isMissing: false };
+  const header = {
+    ...first,
+    delimiter,
+    titles,
+    isPadded: isPadded(shape.first, below, delimiter),
+    isMissing: false,
+  };
   if (hasHeader !== 'no') return header;
 
   const width = Math.max(...[first, ...below].map(({ cells }) => cells.length));
   return { ...header, cells: Array.from({ length: width }, () => null), isMissing: true };
 }
 
-/** A record such as `id, name, email` shows that the spaces around cells are only layout. */
-function isPadded({ cells }: CsvRecord): boolean {
-  const laterCells = cells.slice(1);
-  return laterCells.length > 0 && laterCells.every((cell) => cell?.startsWith(' '));
+/** True if the spaces around cells are only layout: after each delimiter, as in `id, name`, or in the header and most rows, to align them. */
+function isPadded(header: CsvRecord, below: readonly CsvRecord[], delimiter: string): boolean {
+  // The parser has removed the spaces around quotes, so this looks at the unparsed text.
+  const split = ({ raw, cells }: CsvRecord) => raw?.replaceAll(/"[^"]*"/g, '"').split(delimiter) ?? cells;
+  const laterCells = split(header).slice(1);
+  if (laterCells.length > 0 && laterCells.every((cell) => cell?.startsWith(' '))) return true;
+
+  const hasPadding = (record: CsvRecord) =>
+    split(record).some((cell) => cell !== null && cell !== cell.trim());
+  return hasPadding(header) && below.filter(hasPadding).length > below.length / 2;
 }
 
 /** Returns undefined if no record names a field or a mapped column. */
@@ -142,8 +154,14 @@ function chooseNamedHeader(
   shape: TableShape | null,
   { headers, options }: HeaderSearch,
 ): HeaderChoice {
-  const { record, delimiter, recordsAbove } = candidate;
-  const header = { ...record, delimiter, titles: recordsAbove, isPadded: isPadded(record), isMissing: false };
+  const { record, delimiter, recordsAbove, recordsBelow } = candidate;
+  const header = {
+    ...record,
+    delimiter,
+    titles: recordsAbove,
+    isPadded: isPadded(record, recordsBelow, delimiter),
+    isMissing: false,
+  };
   const fitsShape = shape?.first === record;
   if (!fitsShape) assertNoRowAbove(candidate);
 

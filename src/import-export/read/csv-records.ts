@@ -13,6 +13,8 @@ export interface CsvRecord {
   readonly raw?: string;
   /** The type of each cell. Only a sheet has types. */
   readonly kinds?: readonly (CellKind | undefined)[];
+  /** The numbers of a sheet whose cells lack the error of binary arithmetic, such as 0.30000000000000004. A float field keeps it. */
+  readonly floats?: readonly (string | undefined)[];
 }
 
 export const isBlank = (cell: string | null): boolean => cell === null || cell.trim() === '';
@@ -29,13 +31,11 @@ export interface CsvDialect {
  * Returns for each cell of a record whether it is enclosed in quotes. Scans by hand, because a regular expression would run out of stack
  * on millions of quotes.
  */
-export function findQuotedCells(raw: string, { delimiter, isPadded }: CsvDialect): readonly boolean[] {
+export function findQuotedCells(raw: string, { delimiter }: CsvDialect): readonly boolean[] {
   const isQuoted: boolean[] = [];
   let cellStart = 0;
   while (true) {
-    if (isPadded) {
-      while (raw[cellStart] === ' ') cellStart += 1;
-    }
+    cellStart = skipSpaces(raw, cellStart);
 
     const closingQuote = raw[cellStart] === '"' ? findClosingQuote(raw, cellStart + 1) : null;
     const nextDelimiter = raw.indexOf(delimiter, closingQuote ?? cellStart);
@@ -47,6 +47,12 @@ export function findQuotedCells(raw: string, { delimiter, isPadded }: CsvDialect
     if (isLastCell) return isQuoted;
     cellStart = cellEnd + 1;
   }
+}
+
+function skipSpaces(text: string, start: number): number {
+  let position = start;
+  while (text[position] === ' ') position += 1;
+  return position;
 }
 
 /** Returns the position of the first quote from `start` on that is not doubled. Returns null if there is no such quote. */
@@ -65,8 +71,8 @@ const capturedLineBreak = /(\r?\n|\r(?!$))/;
 const detach = (part: string): string => ` ${part}`.slice(1);
 
 /**
- * Splits CSV (RFC 4180) into records, line by line. Quotes that do not enclose a whole cell are ordinary characters, as in `5" disk`
- * and `"Big" Joe`.
+ * Splits CSV (RFC 4180) into records, line by line. Spaces around a quoted cell are only layout. Quotes that do not enclose a whole cell
+ * are ordinary characters, as in `5" disk` and `"Big" Joe`.
  */
 class RecordParser {
   /** The number of the line in which the current record begins. */
@@ -109,7 +115,7 @@ class RecordParser {
     let cellStart = 0;
     while (cellStart <= text.length) {
       const cellEnd =
-        this.#openCell === null ? this.#readCell(text, cellStart) : this.#readQuotedCell(text, 0);
+        this.#openCell === null ? this.#readCell(text, cellStart) : this.#readQuotedCell(text, 0, 0);
       cellStart = cellEnd + 1;
     }
 
@@ -132,14 +138,15 @@ class RecordParser {
   #readCell(text: string, start: number): number {
     const end = this.#findCellEnd(text, start);
     const cell = this.#removePadding(text.slice(start, end));
-    if (cell.startsWith('"')) return this.#readQuotedCell(text, text.indexOf('"', start) + 1);
+    if (cell[skipSpaces(cell, 0)] === '"')
+      return this.#readQuotedCell(text, text.indexOf('"', start) + 1, start);
 
     this.#cells.push(cell === '' ? null : cell);
     return end;
   }
 
   /** `start` is within the quotes. Returns the position after the cell, or the end of the line if the quote stays open. */
-  #readQuotedCell(text: string, start: number): number {
+  #readQuotedCell(text: string, start: number, cellStart: number): number {
     const closingQuote = findClosingQuote(text, start);
     const part = text.slice(start, closingQuote ?? text.length);
     const content = (this.#openCell ?? '') + (part.includes('"') ? part.split('""').join('"') : part);
@@ -149,12 +156,12 @@ class RecordParser {
     }
 
     const end = this.#findCellEnd(text, closingQuote);
-    const rest = this.#removePadding(text.slice(closingQuote + 1, end));
+    const rest = text.slice(closingQuote + 1, end);
     // A quote that is not closed in its own cell swallows all lines up to the next quote in the file.
     if (!isBlank(rest) && (this.#openCell !== null || this.#dialect.isPadded)) throw this.#createQuoteError();
 
     this.#openCell = null;
-    this.#cells.push(rest === '' ? content : `"${content}"${rest}`);
+    this.#cells.push(isBlank(rest) ? content : `${text.slice(cellStart, start)}${content}"${rest}`);
     return end;
   }
 

@@ -127,7 +127,8 @@ class RowReader {
       }
 
       const read = record.kinds?.[index] === 'number' ? column.readNumber : column.read;
-      read(row, text);
+      const float = record.floats?.[index];
+      read(row, float !== undefined && text !== null && holdsFloats(column) ? float : text);
       if (text === null) this.#warnOfErasedString(column, cell ?? '');
       else if ((cell === null || nullMarkers.includes(cell)) && !this.#cells.isQuotedString(record, index))
         this.#judgeMarker(row, column, text);
@@ -160,6 +161,11 @@ class RowReader {
     if (isDoubtful && options.null === undefined && !this.#body.isExport)
       reportMistake(row, name, marker, askAboutNull(marker));
   }
+}
+
+function holdsFloats({ target }: BoundColumn): boolean {
+  const type = getFilledField(target)?.type;
+  return type === 'double' || type === 'number';
 }
 
 /** Asks the user if the field can hold the apostrophe. Before a number or the like, it can only be an escape. */

@@ -17,9 +17,15 @@ const saveAsCsv = 'in a spreadsheet, choose Save As and "CSV UTF-8"';
 const encodingQuestion = {
   option: 'encoding',
   choices: [
-    ...['utf-8', 'utf-16le', 'utf-16be', 'windows-1252', 'windows-1250', 'windows-1251', 'windows-1253'],
-    ...['windows-1254', 'windows-1255', 'windows-1256', 'windows-1257', 'windows-1258', 'windows-874'],
-    ...['shift_jis', 'gbk', 'big5', 'euc-kr', 'macintosh'],
+    'utf-8',
+    'utf-16le',
+    'utf-16be',
+    ...[1252, 1250, 1251, 1253, 1254, 1255, 1256, 1257, 1258, 874].map((codePage) => `windows-${codePage}`),
+    'shift_jis',
+    'gbk',
+    'big5',
+    'euc-kr',
+    'macintosh',
   ],
 } as const;
 

@@ -21,6 +21,9 @@ const fractionWithExponent = /\..*e/i;
 /** Matches `12` and `12.00`, and captures `12`. */
 const wholeNumber = /^(-?\d+)(?:\.0+)?$/;
 
+/** Matches how a spreadsheet displays a number of 12 or more digits, and saves it in CSV: `1.23457E+11`. Programs write `e`. */
+const shortenedNumber = /^-?\d([.,]\d{1,5})?E\+(1[1-9]|[2-9]\d)$/;
+
 export function createIntegerParser(settings: CellSettings): CellParser {
   const parseNumber = createNumberParser(toInteger, 'a whole number', settings);
   return (text) => parseDigits(text) ?? parseNumber(text);
@@ -81,7 +84,13 @@ function createNumberParser(
 
   return (text) => {
     const number = text.endsWith('%') ? parsePercentage(text) : parseNumber(text);
-    return number instanceof CellMistake ? number : convert(number);
+    const value = number instanceof CellMistake ? number : convert(number);
+    if (value instanceof CellMistake || !settings.asksAboutRounding || !shortenedNumber.test(text))
+      return value;
+
+    const reason =
+      'can have lost digits in a spreadsheet: format the column as a number and save it again, or accept such numbers with --reformatted write';
+    return new CellMistake(reason, { option: 'reformatted', choices: ['write'] });
   };
 }
 

@@ -33,6 +33,8 @@ export interface OpenOptions extends ContentOptions {
   readonly readsFieldsSetOnUpdate?: boolean;
   /** True if the import skips invalid rows. */
   readonly skipsInvalid?: boolean;
+  /** True to ask about a number such as `1.23457E+11`, unless the file is JSON. */
+  readonly asksAboutRounding?: boolean;
   /** The labels by which the file can give references. The caller must resolve the labels of the rows. */
   readonly labels?: readonly LabelTarget[];
   /** A file that evidently has more rows is refused before any row is converted. */
@@ -58,7 +60,8 @@ export async function openFile(space: Space, source: ByteSource, options: OpenOp
   const zone = options.timezone === undefined ? null : findTimeZoneOffsets(options.timezone);
   const ambiguities: Ambiguities = { cellCount: 0, unsettledColumns: new Set() };
   const { warnings } = content;
-  const columns = new ColumnRegistry(space, { ...options, zone, ambiguities }, warnings);
+  const asksAboutRounding = options.asksAboutRounding && content.kind === 'grid';
+  const columns = new ColumnRegistry(space, { ...options, zone, ambiguities, asksAboutRounding }, warnings);
   const mapping = parseColumnMapping(options.columns);
   const context = { headers, columns, options, warnings, mapping, keys: listUpsertKeys(space) };
   const limit = { source, maxRows: options.maxRows ?? Infinity };

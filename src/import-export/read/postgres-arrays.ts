@@ -1,6 +1,6 @@
 /*
- * Parses an array as PostgreSQL writes it, such as `{a,"b c",NULL}`. The parser is stricter than PostgreSQL about white space, so that
- * broken JSON such as `{a: 1}` is no array. The library postgres-array does not validate, and is meant only for the output of a server.
+ * Parses an array as PostgreSQL writes or reads it, such as `{a,"b c",NULL}` or `{ a, b c }`. Broken JSON such as `{a: 1}` is no array.
+ * The library postgres-array does not validate, and is meant only for the output of a server.
  */
 
 /** The text does not say which type the items had, so they are all strings. */
@@ -15,11 +15,11 @@ export interface PostgresArray {
 /** The limit of PostgreSQL. It also bounds the recursion. */
 const maxDimensions = 6;
 
-const bounds = /^(?:\[-?\d+:-?\d+\]){1,6}=/;
+const bounds = /^(?:\[-?\d+:-?\d+\]){1,6}\s*=/;
 /** Matches `{NULL;(1,1),(0,0)}` up to its first box. Of the built-in types, only `box` has semicolons between its items. */
 const firstBox = /^[{};NUL]+\([\d.e+-]+,[\d.e+-]+\),\([\d.e+-]+,[\d.e+-]+\)[;}]/;
-/** PostgreSQL puts quotes around an item that has one of these characters, or the delimiter. */
-const specialCharacters = '{}"\\ \t\n\r\v\f';
+/** White space that PostgreSQL ignores around items. It has no character beyond ASCII. */
+const spaces = new Set(' \t\n\r\v\f');
 
 /** Returns null if the text is no array of PostgreSQL. */
 export function parsePostgresArray(text: string): PostgresArray | null {
@@ -66,33 +66,35 @@ class ArrayParser {
 
   /** Begins behind the opening quote. */
   #readQuotedItem(): string | undefined {
-    const start = this.#position;
-    while (this.#position < this.#text.length) {
-      if (this.#skip('"')) return this.#text.slice(start, this.#position - 1).replaceAll(/\\(.)/gs, '$1');
-      // A backslash escapes the next character, which can be a quote.
-      this.#skip('\\');
-      this.#position += 1;
-    }
-    return undefined;
+    const item = this.#readUntil('"');
+    return this.#skip('"') ? unescapeItem(item) : undefined;
   }
 
   #readUnquotedItem(): string | null | undefined {
-    const start = this.#position;
-    while (this.#position < this.#text.length) {
-      const character = this.#text.charAt(this.#position);
-      if (character === this.#delimiter || specialCharacters.includes(character)) break;
-      this.#position += 1;
-    }
+    const text = this.#readUntil(`{}"${this.#delimiter}`);
+    let end = text.length;
+    while (spaces.has(text.charAt(end - 1)) && text[end - 2] !== '\\') end -= 1;
 
-    const item = this.#text.slice(start, this.#position);
-    if (item === '') return undefined;
-    return /^null$/i.test(item) ? null : item;
+    const item = text.slice(0, end);
+    if (item === '' || item.includes(': ')) return undefined;
+    return /^null$/i.test(item) ? null : unescapeItem(item);
   }
 
-  /** Moves behind the next character if it is the given one, and says whether it was. */
+  /** Returns the text up to the first of these characters that no backslash escapes. */
+  #readUntil(characters: string): string {
+    const start = this.#position;
+    while (this.#position < this.#text.length && !characters.includes(this.#text.charAt(this.#position)))
+      this.#position += this.#text[this.#position] === '\\' ? 2 : 1;
+    return this.#text.slice(start, this.#position);
+  }
+
+  /** Moves behind white space, and then behind the next character if it is the given one. Says whether it was. */
   #skip(character: string): boolean {
+    while (spaces.has(this.#text.charAt(this.#position))) this.#position += 1;
     if (this.#text[this.#position] !== character) return false;
     this.#position += 1;
     return true;
   }
 }
+
+const unescapeItem = (item: string): string => item.replaceAll(/\\(.)/gs, '$1');

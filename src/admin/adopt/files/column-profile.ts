@@ -3,6 +3,7 @@ import type { CellSettings } from '../../../import-export/read/cell-settings.js'
 import { hexPrefix } from '../../../import-export/read/cells.js';
 import { cellsForNull } from '../../../import-export/read/null-markers.js';
 import { parsePostgresArray } from '../../../import-export/read/postgres-arrays.js';
+import { currencyPattern } from '../../../import-export/read/respellings.js';
 import { findRoundedNumberInJson } from '../../../import-export/read/rounded-numbers.js';
 import type { CellKind } from '../../../import-export/read/table.js';
 import type { TypeName } from '../../../records/values/field-types.js';
@@ -124,6 +125,9 @@ export class ColumnProfile {
 function suitsType(type: TypeName, text: string, value: ProbeResult): boolean {
   // The import takes `2026-01-31T00:00+01:00` as a date, but only a `datetime` keeps its offset.
   if (type === 'date') return !text.includes(':') || splitDateTime(text).offset === null;
+  // The import takes `TOP 10` as an amount in a currency, but such a cell can be a code.
+  if ((type === 'decimal' || type === 'number') && /\p{L}/u.test(text))
+    return !/\p{L}/u.test(currencyPattern.exec(text)?.[0] ?? '');
   // Many words are valid Base64, such as `Anna`.
   if (type === 'varbinary') return typeof value !== 'string' || text.trimStart().startsWith(hexPrefix);
   if (!isJsonType(type) || typeof value !== 'string') return true;

@@ -1,4 +1,5 @@
 import { isDateFormat } from 'hucre';
+import { toCanonicalNumber } from '../../../records/values/exact-number.js';
 
 /*
  * A workbook stores numbers, dates and percentages all as floating-point numbers, and only the format of a cell tells them apart. The
@@ -95,15 +96,26 @@ function parseCondition(code: string) {
   return { condition: { holds, otherwise: parseNumberFormat(laterSections) } };
 }
 
-/** A spreadsheet computes with 15 digits. Further digits in the file are noise, as in 1.1000000000000001. */
+/** A spreadsheet shows 15 digits. */
 const significantDigits = 15;
 
-const roundNoise = (value: number): number => Number(value.toPrecision(significantDigits));
+/** Removes the error of binary arithmetic from a short number, as in 0.30000000000000004. Any other number keeps all its digits. */
+function roundNoise(value: number): number {
+  const rounded = Number(value.toPrecision(significantDigits));
+  return rounded === Number(value.toPrecision(significantDigits - 2)) ? rounded : value;
+}
+
+/** Moves the decimal point. A multiplication would add rounding errors. */
+function multiplyByHundred(value: number): string {
+  const [digits, exponent] = value.toExponential().split('e');
+  const product = `${digits}e${Number(exponent) + 2}`;
+  return toCanonicalNumber(product) ?? product;
+}
 
 /** `stored` is the text of the number in the file. */
 export function formatNumberCell(stored: string, format: NumberFormat): string {
   const value = Number(stored);
-  if (format.kind === 'percent') return `${roundNoise(value * 100)}%`;
+  if (format.kind === 'percent') return `${multiplyByHundred(roundNoise(value))}%`;
   if (format.kind === 'number' && format.condition?.holds(value) === false)
     return formatNumberCell(stored, format.condition.otherwise);
 

@@ -25,6 +25,8 @@ const maxRows = 2 ** 20;
 interface Cell {
   readonly text: string;
   readonly kind: CellKind;
+  /** The stored number, if `text` is rounded. */
+  readonly float?: string;
 }
 
 const currencySymbol = /\p{Sc}/u;
@@ -122,7 +124,8 @@ class SheetListener implements XmlListener {
     const row = Array.from({ length: width }, (_, index) => this.#cells.get(index));
     const cells = row.map((cell) => cell?.text ?? null);
     const kinds = row.map((cell) => cell?.kind);
-    this.records.push({ line: this.#line, cells, kinds });
+    const floats = row.some((cell) => cell?.float) && { floats: row.map((cell) => cell?.float) };
+    this.records.push({ line: this.#line, cells, kinds, ...floats });
   }
 
   #beginRow({ r: number }: Attributes): void {
@@ -215,8 +218,11 @@ class SheetListener implements XmlListener {
     }
     const isDate = format.kind !== 'number' && format.kind !== 'percent';
     const date = isDate ? formatDateCell(value, format, dateSystem) : null;
-    if (date === null) return { text: formatNumberCell(stored, format), kind: 'number' };
-    return { text: date, kind: /^\d{4}-/.test(date) ? 'date' : 'string' };
+    if (date !== null) return { text: date, kind: /^\d{4}-/.test(date) ? 'date' : 'string' };
+
+    const text = formatNumberCell(stored, format);
+    const isRounded = format.kind !== 'percent' && Number(text) !== value;
+    return isRounded ? { text, kind: 'number', float: String(value) } : { text, kind: 'number' };
   }
 }
 

@@ -28,17 +28,20 @@ test('CSV records come back with their cells and line numbers, wherever the chun
   const layout = fc.record({
     lineBreak: fc.constantFrom('\n', '\r\n', '\r'),
     isPadded: fc.boolean(),
+    spaces: fc.tuple(textOf(' '), textOf(' ')),
     chunkLength: fc.integer({ min: 1, max: 30 }),
   });
   const property = fc.property(
     fc.array(cells, { maxLength: 4 }),
     layout,
-    async (rows, { lineBreak, isPadded, chunkLength }) => {
+    async (rows, { lineBreak, isPadded, spaces, chunkLength }) => {
       let text = '';
       const expected = [];
       for (const row of rows) {
         expected.push({ line: text.split(/\r\n?|\n/).length, cells: row });
-        const quotedCells = row.map((cell) => (cell === null ? '' : `"${cell.replaceAll('"', '""')}"`));
+        const quotedCells = row.map((cell) =>
+          cell === null ? '' : spaces.join(`"${cell.replaceAll('"', '""')}"`),
+        );
         text += quotedCells.join(isPadded ? ' , ' : ',') + lineBreak;
       }
       const chunks = text.match(new RegExp(`[^]{1,${chunkLength}}`, 'g')) ?? [];
@@ -57,7 +60,7 @@ function parseWithLibrary(line: string): readonly (readonly string[])[] | 'refus
 }
 
 test('a line with stray quotes is read or refused as by csv-parse', async () => {
-  const property = fc.property(textOf('a', ' ', ',', '"'), async (line) => {
+  const property = fc.property(textOf('a', ',', '"'), async (line) => {
     const result = await readRecords([line]).then(
       (records) => records.map(({ cells }) => cells.map((cell) => cell ?? '')),
       () => 'refused',

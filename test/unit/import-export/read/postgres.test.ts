@@ -13,8 +13,8 @@ async function readCell(type: string, cell: string) {
 }
 
 /** Quotes as PostgreSQL does. */
-function writeItem(item: unknown): string {
-  if (Array.isArray(item)) return `{${item.map(writeItem).join(',')}}`;
+function writeItem(item: unknown, space = ''): string {
+  if (Array.isArray(item)) return `{${item.map((each) => space + writeItem(each, space) + space).join(',')}}`;
   if (typeof item !== 'string') return 'NULL';
   return /^$|^NULL$|[{}"\\, \n]/.test(item) ? `"${item.replaceAll(/["\\]/g, '\\$&')}"` : item;
 }
@@ -70,6 +70,7 @@ describe('arrays', () => {
     const property = fc.property(fc.oneof(list, fc.array(list, { maxLength: 3 })), (items) => {
       const text = writeItem(items);
       expect(parsePostgresArray(text)).toEqual({ items, hasOtherBounds: false });
+      expect(parsePostgresArray(writeItem(items, ' \n'))?.items).toEqual(items);
       for (let length = 0; length < text.length; length++)
         expect(parsePostgresArray(text.slice(0, length))).toBeNull();
     });
@@ -83,7 +84,7 @@ describe('arrays', () => {
     );
     const property = fc.property(texts, (text) => {
       const isBoth = parseJson(text) !== undefined && parsePostgresArray(text) !== null;
-      expect(isBoth).toBe(text === '{}');
+      expect(isBoth).toBe(/^\{\s*\}$/.test(text));
     });
     await fc.assert(property, runs);
   });

@@ -94,7 +94,7 @@ test('an ignored column counts, unless it has ids', async () => {
 
 const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b);
 
-test('the subtotals of any groups are found, and no row', () => {
+test('the subtotals of any groups are found, and no row', async () => {
   const group = fc.array(fc.integer({ min: 1, max: 100_000 }), { minLength: 1, maxLength: 8 });
   const property = fc.property(fc.array(group, { minLength: 2, maxLength: 12 }), (groups) => {
     const records = [
@@ -108,18 +108,19 @@ test('the subtotals of any groups are found, and no row', () => {
     for (const record of records) finder.add(record);
     expect(finder.listLines()).toEqual(records.filter(({ cells }) => !cells[0]).map(({ line }) => line));
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
 });
 
-describe('in a sheet', () => {
-  const row = (name: string, price: string) => `${textCells(name)}<c>${price}</c>`;
-  const sheetEndingWith = (...rows: readonly string[]) =>
-    zipOf(
-      workbookParts({
-        A: [textCells('name', 'price'), row('Tea', '<v>5</v>'), row('Milk', '<v>6</v>'), ...rows],
-      }),
-    );
+const sheetRow = (name: string, price: string) => `${textCells(name)}<c>${price}</c>`;
 
+const sheetEndingWith = (...rows: readonly string[]) =>
+  zipOf(
+    workbookParts({
+      A: [textCells('name', 'price'), sheetRow('Tea', '<v>5</v>'), sheetRow('Milk', '<v>6</v>'), ...rows],
+    }),
+  );
+
+describe('in a sheet', () => {
   test.each([
     '<f>SUM(B2:B3)</f><v>11</v>',
     '<f>SUM(B2:B3)</f><v></v>',
@@ -128,7 +129,7 @@ describe('in a sheet', () => {
     '<f>SUBTOTAL(109,Table1[price])</f><v>11</v>',
     '<f>B2+B3</f><v>11</v>',
   ])('a row with %s is skipped, and the import says so', async (cell) => {
-    const content = sheetEndingWith(row('TOTAL:', cell));
+    const content = sheetEndingWith(sheetRow('TOTAL:', cell));
     expect(await read(space, content)).toMatchObject({
       lines: [2, 3],
       messages: [],
@@ -149,18 +150,18 @@ describe('in a sheet', () => {
     'SUM(Other!B2:B3)',
     'SUM(Table1[price])',
   ])('a row with the formula %s is a row', async (formula) => {
-    expect((await read(space, sheetEndingWith(row('Beer', `<f>${formula}</f><v>7</v>`)))).lines).toEqual([
-      2, 3, 4,
-    ]);
+    expect((await read(space, sheetEndingWith(sheetRow('Beer', `<f>${formula}</f><v>7</v>`)))).lines).toEqual(
+      [2, 3, 4],
+    );
   });
 
   test('--totals keep imports a row of formulas', async () => {
-    const content = sheetEndingWith(row('Set', '<f>SUM(B2:B3)</f><v>11</v>'));
+    const content = sheetEndingWith(sheetRow('Set', '<f>SUM(B2:B3)</f><v>11</v>'));
     expect(await read(space, content, { totals: 'keep' })).toMatchObject({ lines: [2, 3, 4], warnings: [] });
   });
 
   test('totals without a formula are a question', async () => {
-    expect((await read(space, sheetEndingWith(row('Razem', '<v>11</v>')))).problems).toMatchObject([
+    expect((await read(space, sheetEndingWith(sheetRow('Razem', '<v>11</v>')))).problems).toMatchObject([
       { line: 4, question },
     ]);
   });
@@ -189,6 +190,17 @@ describe('an export is never doubted', () => {
       await fc.assert(property, { numRuns: 40 });
     },
   );
+
+  test('as a workbook that begins with numbers', async () => {
+    const rows = [
+      ['1', 'a'],
+      ['1', 'b'],
+      ['2', 'c'],
+    ];
+    const swapped = columns.slice(0, 2).toReversed();
+    const content = await buffer(encodeWorkbook(Readable.from([rows]), { name: 'things', columns: swapped }));
+    expect(await read(space, content)).toMatchObject({ lines: [2, 3, 4], messages: [] });
+  });
 
   test('as a workbook', async () => {
     const rows = [

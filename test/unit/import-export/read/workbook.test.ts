@@ -122,6 +122,7 @@ test('a row of empty strings does not widen the table', async () => {
     strings: [],
     formats: [],
     keepsBlankRows: false,
+    keepsTotals: false,
     dateSystem: 1900,
     needsCalculation: false,
     warnings: new Set(),
