@@ -12,7 +12,6 @@ export type ByteSource = () => AsyncIterable<Uint8Array>;
 
 /** The allowed values of the options that have fixed choices. Each key is the name of a flag, and of the same URL parameter. */
 export const readChoices = {
-  encoding: ['utf-8', 'utf-16le', 'utf-16be', 'windows-1252', 'windows-1250', 'windows-1251', 'macintosh'],
   delimiter: ['comma', 'semicolon', 'tab', 'pipe'],
   escapes: ['backslash', 'none'],
   decimal: ['point', 'comma'],
@@ -28,6 +27,8 @@ export const readChoices = {
   apostrophes: ['remove', 'keep'],
   /** Allows an array of PostgreSQL to lose its bounds, such as `[0:1]`. */
   bounds: ['drop'],
+  /** Whether a line with the sums of the rows above it is left out, or is a row. */
+  totals: ['skip', 'keep'],
 } as const;
 
 export type ReadChoice<Name extends keyof typeof readChoices> = (typeof readChoices)[Name][number];
@@ -36,6 +37,8 @@ type OptionsWithChoices = { readonly [Name in keyof typeof readChoices]?: ReadCh
 
 /** How to read a file. For an undefined option, the import detects the value or asks the user. */
 export type FileReadOptions = Omit<OptionsWithChoices, 'header'> & {
+  /** The name of an encoding, as `TextDecoder` reports it. */
+  readonly encoding?: string | undefined;
   /** Whether the file has a header, or the number of its line. */
   readonly header?: ReadChoice<'header'> | number | undefined;
   /** The time zone of times without an offset: `UTC`, `Europe/Berlin` or `+05:30`. */
@@ -56,7 +59,7 @@ export interface FileReading {
   readonly warnings: Set<string>;
 }
 
-/** The option that settles a problem. `choices` are all its sensible values, or examples for `timezone`, or the parts of a value for `columns`. */
+/** The option that settles a problem. `choices` are all its sensible values, or examples for `timezone` and `encoding`, or the parts of a value for `columns`. */
 export interface OptionQuestion {
   readonly option: keyof FileReadOptions | 'reformatted' | 'repeated';
   readonly choices: readonly string[];
@@ -118,6 +121,15 @@ const controlCharacters = /[\p{Cc}\p{Cf}]/gu;
 export function quoteExcerpt(text: string): string {
   const excerpt = text.length > maxQuotedLength ? `${text.slice(0, maxQuotedLength)}…` : text;
   return JSON.stringify(excerpt).replace(controlCharacters, '\uFFFD');
+}
+
+const maxListedLines = 5;
+
+/** Returns `line 4`, or `lines 4, 7, 8`. */
+export function formatLines(lines: readonly number[]): string {
+  const listed = lines.slice(0, maxListedLines).join(', ');
+  const rest = lines.length > maxListedLines ? ` and ${lines.length - maxListedLines} more` : '';
+  return `${lines.length === 1 ? 'line' : 'lines'} ${listed}${rest}`;
 }
 
 /** The largest file to import, and the most that a workbook may unpack to. It equals the default memory of a Tarantool node (`memtx.memory`). */

@@ -1,13 +1,14 @@
 import { isZipArchive, loadWorkbookReader, openContent, type ContentOptions } from './content.js';
 import { chooseHeaderByShape, listTitleWarnings, describeAssumedHeader } from './csv-header.js';
 import { findQuotedCells, isBlank, type CellKind, type CsvRecord } from './csv-records.js';
+import { hasRowsOfNulls, isRowOfNulls, skipEmptyEnd } from './empty-end.js';
 import { GridCells } from './grid-cells.js';
 import { prefersDecimalPoint, type Grid } from './grid.js';
 import { isJsonNull, maxKeys, type JsonObject, type JsonRecords } from './json-records.js';
 import { emptyLineMessage, listNamedMarkers } from './null-markers.js';
 import { CellMistake, createUnreadableError, type ByteSource, type FileReadOptions } from './row-file.js';
 import { assertNoUnits, detectShape, canBeRow } from './table-shape.js';
-import { readRecordsWithoutTotals } from './totals.js';
+import { guessColumnRoles, skipTotals } from './totals.js';
 
 /* Reads a file without a space, by the code that also reads it for an import. */
 
@@ -68,14 +69,17 @@ async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set
   if (options.header === undefined && (header.isMissing || canBeRow(shape)))
     warnings.add(describeAssumedHeader(header));
 
+  const isSingleColumn = header.cells.length === 1;
+  const filledBody = isSingleColumn ? skipEmptyEnd(body, { options, warnings }) : body;
+  const table = skipTotals(filledBody, guessColumnRoles(body), { options, warnings });
   const gridCells = new GridCells(body, options);
   function isRow(record: CsvRecord): boolean {
     if (!gridCells.isBelowHeader(record) || gridCells.repeatsHeader(record)) return false;
     const { line, cells } = record;
-    const canBeNull =
-      !header.isMissing && header.cells.length === 1 && cells.length === 1 && cells[0] === null;
+    const canBeNull = isSingleColumn && isRowOfNulls(record, body);
     if (!canBeNull) return !cells.every(isBlank);
-    if (options.null === undefined && !body.hasUtf8Mark) throw createUnreadableError(line, emptyLineMessage);
+    if (options.null === undefined && !hasRowsOfNulls(body))
+      throw createUnreadableError(line, emptyLineMessage);
     return true;
   }
 
@@ -103,7 +107,7 @@ async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set
     prefersDecimalPoint: prefersDecimalPoint(body),
     warnings,
     async *records() {
-      for await (const records of readRecordsWithoutTotals(body)) {
+      for await (const records of table.readRecords()) {
         const rows = records.filter(isRow);
         if (!body.isSheet) for (const row of rows) noteUnquotedCells(row);
         if (rows.length > 0) yield rows.map(toTableRecord);

@@ -26,6 +26,7 @@ const optionTitles: Readonly<Record<string, string>> = {
   controls: 'Control characters',
   apostrophes: 'Apostrophes before -, +, = or @',
   bounds: 'Bounds of arrays',
+  totals: 'Lines with sums',
   columns: 'References',
   header: 'First line',
 };
@@ -35,6 +36,17 @@ const choiceLabels: Readonly<Record<string, string>> = {
   'encoding windows-1252': 'Windows-1252: Excel in Western languages',
   'encoding windows-1250': 'Windows-1250: Excel in Central European languages',
   'encoding windows-1251': 'Windows-1251: Excel in Cyrillic',
+  'encoding windows-1253': 'Windows-1253: Excel in Greek',
+  'encoding windows-1254': 'Windows-1254: Excel in Turkish',
+  'encoding windows-1255': 'Windows-1255: Excel in Hebrew',
+  'encoding windows-1256': 'Windows-1256: Excel in Arabic',
+  'encoding windows-1257': 'Windows-1257: Excel in Baltic languages',
+  'encoding windows-1258': 'Windows-1258: Excel in Vietnamese',
+  'encoding windows-874': 'Windows-874: Excel in Thai',
+  'encoding shift_jis': 'Shift JIS: Excel in Japanese',
+  'encoding gbk': 'GBK: Excel in Simplified Chinese',
+  'encoding big5': 'Big5: Excel in Traditional Chinese',
+  'encoding euc-kr': 'EUC-KR: Excel in Korean',
   'encoding macintosh': 'Mac Roman: old Excel for Mac',
   'escapes backslash': 'Escapes of a database dump',
   'escapes none': 'Ordinary characters',
@@ -54,6 +66,8 @@ const choiceLabels: Readonly<Record<string, string>> = {
   'apostrophes remove': 'Remove them',
   'apostrophes keep': 'Keep them',
   'bounds drop': 'Keep only the items',
+  'totals skip': 'Skip them as totals',
+  'totals keep': 'Import them as rows',
   'header yes': 'Is a header',
   'header no': 'Is a row',
 };
@@ -61,6 +75,7 @@ const choiceLabels: Readonly<Record<string, string>> = {
 /** The choices of the options that the gateway can guess. It reports a guess in a warning, which lists no choices. */
 const choicesByGuessableOption: Readonly<Record<string, readonly string[]>> = {
   escapes: ['backslash', 'none'],
+  totals: ['skip', 'keep'],
   null: ['NULL', '\\N', 'null', emptyAnswer],
 };
 
