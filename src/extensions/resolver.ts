@@ -6,6 +6,7 @@ import { listSpaceNames } from '../records/model/former-names.js';
 import { getRowClass } from '../records/model/row.js';
 import type { Input } from '../records/query/inputs.js';
 import type { MaskedRow } from '../records/store/masks.js';
+import { NotAvailableError } from '../replicaset/errors.js';
 import type { Caller } from './api.js';
 import {
   createPublicCaller,
@@ -18,7 +19,6 @@ import { commitCall, isTransient, type Attempt } from './commit.js';
 import { UnitOfWork } from './database/database.js';
 import type { CustomOperation } from './declaration.js';
 import { checkFilterArguments } from './filter-arguments.js';
-import { runSerializableQuery } from './serializable-query.js';
 import { encodeStoredResult, parseStoredResult } from './stored-results.js';
 import { parseOperationArguments, parseOperationResult } from './values.js';
 
@@ -80,16 +80,17 @@ function callRunFunction({ operation, args, context }: OperationCall, db: object
   return callWithDeadline(run, operation, context);
 }
 
-function executeQuery(call: OperationCall): Promise<unknown> {
-  const { operation, args } = call;
-  async function run(context: CustomCallContext): Promise<unknown> {
-    const work = new UnitOfWork(operation, args, context);
-    const value = await callRunFunction(call, work.db);
-    work.finish();
-    return value;
-  }
-  if (operation.isolation !== 'serializable') return run(call.context);
-  return runSerializableQuery(run, { name: operation.name, context: call.context });
+async function executeQuery(call: OperationCall): Promise<unknown> {
+  const { operation, args, context } = call;
+  if (operation.isolation === 'serializable' && context.store.isSelectOnly)
+    throw new NotAvailableError({
+      message: `${operation.name} is serializable, which needs roles.records on the nodes: remove its isolation`,
+    });
+
+  const work = new UnitOfWork(operation, args, context);
+  const value = await callRunFunction(call, work.db);
+  work.finish();
+  return value;
 }
 
 interface ExecutionScope {

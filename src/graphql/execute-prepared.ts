@@ -1,4 +1,4 @@
-import { execute, type ExecutionResult } from 'graphql';
+import { execute, OperationTypeNode, type ExecutionResult } from 'graphql';
 import { GroupBudget } from '../records/store/group-budget.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import { DeniedFields } from './authorization/field-authorization.js';
@@ -8,8 +8,19 @@ import { CostMeter, type CostBudget } from './limits/cost-meter.js';
 import { limitResponse } from './limits/response-size.js';
 import type { PreparedOperation } from './prepare-operation.js';
 
-/** Executes a query, a mutation, or one event of a subscription. */
+/** Executes a query, a mutation, or one event of a subscription. All reads of a query see one moment. */
 export function executePrepared(operation: PreparedOperation): ExecutionResult | Promise<ExecutionResult> {
+  const context = operation.contextValue;
+  if (context.tracker.definition?.operation !== OperationTypeNode.QUERY) return executeOnce(operation);
+
+  return context.store.readAtOneMoment((store) => {
+    // The context is changed in place, for the reason that `executeWithCostMeter` gives.
+    Object.assign(context, { store, deniedFields: new DeniedFields() });
+    return executeOnce(operation);
+  });
+}
+
+function executeOnce(operation: PreparedOperation): ExecutionResult | Promise<ExecutionResult> {
   if (operation.introspect !== null) return operation.introspect();
   return operation.budget === null
     ? executeAndLimitSize(operation)
@@ -34,7 +45,7 @@ export function executeShared(
     signal: neverAborted,
     deniedFields: new DeniedFields(),
   };
-  return executePrepared({ ...prepared, rootValue, contextValue });
+  return executeOnce({ ...prepared, rootValue, contextValue });
 }
 
 /** Executes an operation whose cost depends on the rows that it finds, and stops it if the cost exceeds the budget. */

@@ -72,7 +72,7 @@ type OrIndex<Options> = Options | number;
 export interface ReadIsolation {
   /**
    * With `'none'`, a change of the result does not make serializable code run again. Search with it, and `get` the row that you take.
-   * A read that earlier writes of the same run can change is checked anyway.
+   * A read that earlier writes of the same run can change is checked anyway. In a query or a GET route, the read sees the latest rows.
    */
   readonly isolation?: 'none' | undefined;
 }

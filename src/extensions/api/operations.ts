@@ -69,10 +69,7 @@ export function createOperation(root: Operation['root'], properties: object): Op
 }
 
 export interface QueryOptions {
-  /**
-   * With `serializable`, all reads of `run` see one moment, and `run` can be repeated. Default: `none`, whatever config.yaml says.
-   * Relations that the client selects on a `t.row` are read later.
-   */
+  /** With either value, all reads of a query see one moment. Select-only mode cannot ensure that, and refuses `serializable`. */
   readonly isolation?: 'serializable' | 'none';
 }
 

@@ -69,19 +69,22 @@ export async function callRoute(
   options: CallOptions,
 ): Promise<RouteResponse> {
   const { route } = match;
-  const context = createCallContext(route, options.context);
-  const call = { ...match, request, context, decideErrorStatus: options.decideErrorStatus };
-
+  const { decideErrorStatus } = options;
   const isGet = isSafeMethod(request.method);
   const operation = { ...route, root: isGet ? 'GetRoute' : 'Route', args: {} } as const;
   // In select-only mode, a route can declare no writes, and the nodes store no outcomes.
-  if (isGet || context.store.isSelectOnly) {
-    const work = new UnitOfWork({ ...operation, writes: [] }, {}, context);
-    const response = await runHandler(call, work.db);
-    work.finish();
-    return response;
+  if (isGet || options.context.store.isSelectOnly) {
+    return options.context.store.readAtOneMoment(async (store) => {
+      const context = createCallContext(route, { ...options.context, store });
+      const work = new UnitOfWork({ ...operation, writes: [] }, {}, context);
+      const response = await runHandler({ ...match, request, context, decideErrorStatus }, work.db);
+      work.finish();
+      return response;
+    });
   }
 
+  const context = createCallContext(route, options.context);
+  const call = { ...match, request, context, decideErrorStatus };
   const idempotencyKey = context.idempotencyKeys.next(null, route.name);
   const run = (db: object) => runHandler(call, db);
   const apply = (attempt: Attempt<RouteResponse>) => applyAttempt(attempt, call, idempotencyKey);

@@ -94,6 +94,10 @@ async function serveExport(request: FileRouteRequest, reply: FastifyReply, optio
     const failure = reportFailure(error, request, logger);
     if (!reply.sent) return await reply.code(getFailureStatus(failure)).send({ errors: [failure] });
 
+    const code = failure.extensions?.['code'];
+    const entry = { requestId: request.id, subject, space: space.name, code, reason: failure.message };
+    logger.warn(entry, 'An export has broken off');
+
     // Status 200 is sent already, and the export has written a last line about the failure. Flush that line, then close
     // without the final HTTP chunk, so that HTTP clients report an error too.
     reply.raw.uncork();

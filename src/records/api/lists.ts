@@ -69,7 +69,7 @@ const defineConnection = ({ names: { type, many, changed, supportTypes } }: Spac
       edges: [${supportTypes.edge}!]!
       nodes: [${type}!]!
       pageInfo: PageInfo!
-      "Number of items that match the filter, across all pages. Counted after the page is read, so the count can include later writes."
+      "Number of items that match the filter, across all pages."
       totalCount: Int!
       "The node that returned this page. Null if no node was queried, because the filter cannot match any row."
       answeredBy: String

@@ -216,13 +216,10 @@ export class ReadNotRepeatableError extends StoreError {
         cause: 'needs a different shard than its other reads and writes',
         fix: 'read by the sharding key of its rows',
       },
-      engine:
-        codeKind === 'query'
-          ? { cause: 'needs vinyl', fix: 'read only memtx' }
-          : {
-              cause: 'needs a different storage engine than its other reads and writes',
-              fix: 'use only memtx or only vinyl',
-            },
+      engine: {
+        cause: 'needs a different storage engine than its other reads and writes',
+        fix: 'use only memtx or only vinyl',
+      },
       scan: {
         cause: `exceeds the limit of ${max} examined rows for all of its reads`,
         fix: 'narrow the filter, index its fields',

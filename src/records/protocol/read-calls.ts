@@ -24,6 +24,8 @@ interface Batch {
   readonly reads: readonly object[];
   /** Receives the number of examined rows if the node rejects the call. */
   readonly tally?: ExaminedRowsTally | undefined;
+  /** Set if a read asks for a mark: the time for which further reads can use it. */
+  readonly holdMs?: number | undefined;
 }
 
 export interface BatchReply {
@@ -48,7 +50,7 @@ export async function getBatch(replicaSet: ReplicaSet, batch: Batch, call: ReadC
   throw toReadError(reply);
 }
 
-function buildBatchRequest({ space, reads }: Batch, { mode, timeoutMs }: ReadCall): BatchRequest {
+function buildBatchRequest({ space, reads, holdMs }: Batch, { mode, timeoutMs }: ReadCall): BatchRequest {
   const { assurance, bookmark, hasDigests, logs } = mode;
   const request: BatchRequest = { op: 'read', hash: space.declarationHash, reads, consistency: assurance };
   if (bookmark !== null)
@@ -56,6 +58,7 @@ function buildBatchRequest({ space, reads }: Batch, { mode, timeoutMs }: ReadCal
   if (logs !== undefined) request.logs = logs.names;
   if (hasDigests) request.digests = true;
   if (timeoutMs !== undefined) request.timeout = timeoutMs / 1_000;
+  if (holdMs !== undefined) request.hold = holdMs / 1_000;
   return request;
 }
 

@@ -37,6 +37,8 @@ const answerFields = workFields.extend({
   scanned_to: listSchema.nullish(),
   /** Names the moment of a list that is incomplete, or whose request has `hold`. */
   moment: z.string().optional(),
+  /** Replaces the `positions` of the reply, for a page at an earlier mark. */
+  positions: z.record(z.string(), z.unknown()).optional(),
   key_fields: z.string().optional(),
   /** True if the node has stopped because the next id or parent needs a long call. */
   is_deferred: z.boolean().nullish(),
@@ -69,6 +71,8 @@ export const batchFields = z.compile(
     answers: z.array(answerFields).min(1),
     /** The ends of the change logs, by space. */
     positions: z.unknown().optional().transform(asObject),
+    /** The token for the reads that have asked for a mark. */
+    mark: z.string().optional(),
     /** The ends of the requested change logs when the node began the reply (`first`) and finished it (`last`). */
     stamp: z.object({ first: z.array(z.number()), last: z.array(z.number()) }).optional(),
   }),

@@ -94,6 +94,8 @@ export interface BatchRequest<NodeRead = object> {
   digests?: true;
   /** Lets the node scan for this many seconds, instead of stopping each read after a few milliseconds. */
   timeout?: number;
+  /** For this many seconds, further reads can use the mark of the reply. */
+  hold?: number;
   /** The spaces for which the reply must tell where their change logs end. */
   logs?: readonly string[];
 }

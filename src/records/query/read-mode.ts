@@ -78,6 +78,11 @@ export function parseReadMode(read: ReadModeArgument | null | undefined): ReadMo
   }
 }
 
+/** Keeps a read of any follower on the node that has its moment. */
+export function preferNode(mode: ReadMode, node: string): ReadMode {
+  return mode.target.kind === 'replica' ? { ...mode, target: { kind: 'replica', preferred: node } } : mode;
+}
+
 /** Returns a string that identifies a mode, for batching: only reads in the same mode can share a call. */
 export function toReadModeKey({ target, assurance, bookmark, hasDigests, logs }: ReadMode): string {
   if (logs !== undefined) return logs.key;

@@ -7,6 +7,7 @@ import type { ExaminedRowsTally, Read, ReadKind, ReadResults } from '../query/re
 import type { WriteStep } from '../query/write.js';
 import type { TemplateCache } from './batches/templates.js';
 import { GroupBudget } from './group-budget.js';
+import type { QueryMoment } from './query-moment.js';
 
 /** Counts the rows that nodes examine for some reads, and can stop those reads. */
 export interface ReadMeter {
@@ -43,6 +44,8 @@ export interface StoreOperation extends ReplicaSetRequestOptions {
   readonly observer?: StoreObserver | undefined;
   readonly meter?: Omit<ReadMeter, 'isEnforced'>;
   rowTotals?: RowTotals;
+  /** Set for a query, whose reads see one moment. Other reads see the latest rows. */
+  readonly moment?: QueryMoment | undefined;
   /** Serves all reads of custom code that can write. */
   readonly transaction?: {
     readonly steps: readonly WriteStep[];
@@ -58,6 +61,10 @@ export interface StoreOperation extends ReplicaSetRequestOptions {
   /** Called when a read has proved expensive, and continues as a long scan. Set by live queries. */
   readonly onScan?: () => void;
 }
+
+/** Returns the operation for reads that must see the latest rows. */
+export const withoutMoment = (operation: StoreOperation): StoreOperation =>
+  operation.moment === undefined ? operation : { ...operation, moment: undefined };
 
 // 200 rows of 100 kB are 20 MB. An operation holds all of its rows until its response is sent.
 export const maxResponseBytes = 32 * 2 ** 20;

@@ -19,6 +19,8 @@ export interface ReadStep {
   readonly tally?: ExaminedRowsTally | undefined;
   /** The buckets of a sharded space to read: ranges, or true for all buckets of the shard. */
   readonly buckets?: string | true;
+  /** True if the buckets have moved. The shard can have lacked them at the moment of the query, so the step sees the present rows. */
+  readonly followsBuckets?: boolean;
   /** True if the node evaluates the rule of a read by id. Otherwise the gateway must do so. */
   readonly sendsRule?: true;
   /** The key at which the previous step has stopped. */

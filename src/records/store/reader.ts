@@ -28,7 +28,7 @@ import {
 } from './lists.js';
 import { splitMaskedRead } from './masked-reads.js';
 import { skipRows } from './offsets.js';
-import { beginAggregation, type StoreOperation } from './operation.js';
+import { beginAggregation, withoutMoment, type StoreOperation } from './operation.js';
 import { findMoment, type ReadStep } from './read-step.js';
 import { ReadTally } from './read-tally.js';
 import { compileFilter, testRow, type RowTestScope } from './row-tests.js';
@@ -210,10 +210,10 @@ export class Reader {
     if (read.offset !== undefined) return this.#readAndSkipOffset(read, { tally }, operation);
 
     const page = await join.readPage(withOrderFields(read));
-    const canBeOutdated =
-      join.hasUsedEarlierMatches && !reach.coversFilter(read.space, read.rule ?? everyRow);
+    const hasOlderMatches = join.hasUsedEarlierMatches || operation.moment !== undefined;
+    const canBeOutdated = hasOlderMatches && !reach.coversFilter(read.space, read.rule ?? everyRow);
     if (!canBeOutdated || (await this.#areStillVisible(read, page.rows, operation))) return page;
-    return this.#join(read, reach, operation);
+    return this.#join(read, reach, withoutMoment(operation));
   }
 
   /** Evaluates the rule of a read again. Otherwise the read could return a row that was written after the caller has lost access. */
@@ -228,8 +228,11 @@ export class Reader {
     return results.every(Boolean);
   }
 
+  /** A rule reads the latest related rows: the moment of their shard can be older than the row, and so older than a loss of access. */
   #createRuleScope(mode: ReadMode, operation: StoreOperation): RowTestScope {
-    const source: RowTestScope['source'] = { read: (related) => this.read(related, operation) };
+    const source: RowTestScope['source'] = {
+      read: (related) => this.read(related, withoutMoment(operation)),
+    };
     return { spaces: this.#cluster.spaces, judge: this.judge, mode, source };
   }
 

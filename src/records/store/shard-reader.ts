@@ -3,6 +3,7 @@ import type { ReplicaSet, ReplicaSetObserver } from '../../replicaset/replica-se
 import { createNoLeaderError, NodeOutdatedError } from '../../replicaset/errors.js';
 import { MomentLostError } from '../model/errors.js';
 import type { RepliesByKind } from '../protocol/read-replies.js';
+import { preferNode } from '../query/read-mode.js';
 import type { Read, ReadKind } from '../query/read.js';
 import { BatchReader } from './batches/batch-reader.js';
 import type { StoreOperation } from './operation.js';
@@ -56,8 +57,11 @@ export class ShardReader {
 
   #send(read: Read, step: ReadStep, operation: StoreOperation): Promise<RepliesByKind[ReadKind]> {
     if (step.moment !== undefined)
-      return this.#sendAtMoment(preferNode(read, step.moment.node), step, operation);
-    return this.#batches.read(read, step, operation);
+      return this.#sendAtMoment({ ...read, mode: preferNode(read.mode, step.moment.node) }, step, operation);
+
+    const needsNoMark = step.followsBuckets === true || step.merge !== undefined;
+    const mark = needsNoMark ? undefined : operation.moment?.getMark(this.#shardName(), read.mode);
+    return this.#batches.read(read, { step, operation, mark });
   }
 
   async #sendAtMoment(
@@ -66,16 +70,10 @@ export class ShardReader {
     operation: StoreOperation,
   ): Promise<RepliesByKind[ReadKind]> {
     try {
-      return await this.#batches.read(read, step, operation);
+      return await this.#batches.read(read, { step, operation });
     } catch (error) {
       // A release has changed the order of a count.
       throw error instanceof NodeOutdatedError ? new MomentLostError() : error;
     }
   }
-}
-
-/** Keeps a read of any follower on the node that has its moment. Another node would have to restore the moment from its change log. */
-function preferNode(read: Read, node: string): Read {
-  if (read.mode.target.kind !== 'replica') return read;
-  return { ...read, mode: { ...read.mode, target: { kind: 'replica', preferred: node } } };
 }

@@ -39,6 +39,7 @@ import { readHistory, type HistoryPage } from './changes/history.js';
 import { toRowChange, type RowChange } from './changes/row-change.js';
 import { RuleTimeline } from './changes/rule-timeline.js';
 import { followWithSleep, type FeedSubscription } from './changes/sleeping-feed.js';
+import { GroupBudget } from './group-budget.js';
 import { findKeyOwner } from './key-owner.js';
 import { type ExternalRead, LiveQuery, type LiveRequest } from './live/live-query.js';
 import {
@@ -50,11 +51,11 @@ import {
   type MaskedWritten,
 } from './masks.js';
 import { meterOperation, meterServices } from './metered-reads.js';
-import { type ReadMeter, type RowTotals, type StoreOperation } from './operation.js';
+import { withoutMoment, type ReadMeter, type RowTotals, type StoreOperation } from './operation.js';
 import { PrivateFields, type CodeAccess } from './private-fields.js';
+import { runAtOneMoment } from './query-moment.js';
 import type { StoreCluster } from './reader.js';
 import { testRow, type RowTestScope } from './row-tests.js';
-import { SnapshotReader } from './snapshot-reader.js';
 import { createStoreServices, type StoreOptions, type StoreServices } from './store-services.js';
 import { StoreTransaction, type TransactionOptions } from './transaction/transaction.js';
 import { Alarm } from './watches/alarm.js';
@@ -164,8 +165,21 @@ export class Store {
 
   /** Returns a store of the same caller for another operation, such as one event of a subscription. */
   during(operation: StoreOperation): Store {
-    const { observer } = this.#operation;
-    return new Store(this.#services, this.#caller, this.#access, { observer, ...operation });
+    const { observer, moment } = this.#operation;
+    return new Store(this.#services, this.#caller, this.#access, { observer, moment, ...operation });
+  }
+
+  /**
+   * Runs code that only reads, with a store whose reads see one moment, except in select-only mode. Repeats the code if that moment is
+   * lost, and settles like the last run. Each run has the whole limits of the operation.
+   */
+  readAtOneMoment<T>(run: (store: Store) => T | Promise<T>): T | Promise<T> {
+    if (this.isSelectOnly) return run(this);
+    const { deadlineAt, signal = null, observer } = this.#operation;
+    return runAtOneMoment({ clock: this.#services.clock, deadlineAt }, (moment) => {
+      const operation = { deadlineAt, signal, observer, moment, groupBudget: new GroupBudget() };
+      return run(new Store(this.#services, this.#caller, this.#access, operation));
+    });
   }
 
   /** Returns a store whose deadline is at most `ms` from now. */
@@ -201,21 +215,9 @@ export class Store {
     return { transaction, store: this.during(Object.assign({ transaction }, this.#operation)) };
   }
 
-  /** Begins the reads of a serializable query. Each run opens a store. Only the first run counts for the limits of the whole operation. */
-  beginSnapshot(): { readonly snapshot: SnapshotReader; readonly openStore: (runCount: number) => Store } {
-    const snapshot = new SnapshotReader(this.#services, this.#operation);
-    const services = { ...this.#services, reader: snapshot };
-    const openStore = (runCount: number) => {
-      const rowTotals = { examined: 0, returned: 0 };
-      const operation = runCount === 1 ? this.#operation : { ...this.#operation, rowTotals };
-      return new Store(services, this.#caller, this.#access, operation);
-    };
-    return { snapshot, openStore };
-  }
-
-  /** Returns a store whose reads cause no conflict in serializable code. */
+  /** Returns a store whose reads see the latest rows in a query, and cause no conflict in serializable code. */
   withoutIsolation(): Store {
-    return this.during({ ...this.#operation, isUnchecked: true });
+    return this.during({ ...this.#operation, isUnchecked: true, moment: undefined });
   }
 
   /** Returns a store that bypasses the rules of all spaces, or of some. Its errors can reach the caller, so they still name no hidden row. */
@@ -444,7 +446,10 @@ export class Store {
 
   /** True if a row, which need not be stored, matches a rule. Returns a promise only if a node must be asked. */
   matches(space: Space, rule: RowFilter, row: Row, mode = leaderMode): boolean | Promise<boolean> {
-    const scope = this.#createRuleScope(() => this.#operation, mode);
+    // The moment of another shard can be older than the row, and so older than a loss of access.
+    const hasShards = this.#services.cluster.router !== null;
+    const operation = hasShards ? withoutMoment(this.#operation) : this.#operation;
+    const scope = this.#createRuleScope(() => operation, mode);
     return testRow(space, rule, unmaskRow(row), scope);
   }
 

@@ -139,6 +139,7 @@ test('a failure before the first row is a status, and a later one the last line 
     const { lines, isComplete } = await download(gateway, `employees.${format}`);
     expect([isComplete, lines.at(-1)?.slice(0, start.length)]).toEqual([false, start]);
   }
+  expect(gateway.logged()).toMatch(/"space":"employees","code":"OVERLOADED",.*"An export has broken off"/);
 });
 
 test('the fetch of Node does not take a broken export for a complete one', async () => {

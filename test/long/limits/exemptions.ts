@@ -42,6 +42,11 @@ export const exemptions: readonly Exemption[] = [
     test: ['long/reads/moments.test.ts', 'serves a read just below its limit'],
   },
   {
+    stated: 'changes of a space before a running query first reads it',
+    reason: 'The rows must change at a certain point of a query',
+    test: ['long/reads/query-moment.test.ts', 'a query runs again if it needs the forgotten changes'],
+  },
+  {
     stated: 'rows of a space that the gateway reads for a relation',
     limit: 'relatedRows',
     reason: 'Needs shards or select-only mode, and more than half a million rows',

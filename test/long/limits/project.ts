@@ -106,7 +106,6 @@ export const readPoints = query(sized, async ({ size }, db) => {
 
 const getPoints = async ({ size }, db) => (await repeat(size, (index) => db.points.get(index + 1))).length;
 export const getPricedPoints = query({ ...sized, cost: 500 }, getPoints);
-export const getPointsAtOneMoment = query({ ...sized, isolation: 'serializable' }, getPoints);
 
 export const listNumbers = query({ ...sized, returns: t.list(t.int, { max: 100 }) }, ({ size }) => Array(size).fill(1));
 

@@ -97,6 +97,40 @@ function disturbance.start(given_prefix)
     Meter.yield, queries.parse, slices.start = disturb_and_yield, disturb_and_parse, start_brief_slice
 end
 
+local function disturb_at_mark(kind, request, ...)
+    if request.mark ~= nil then
+        disturb()
+    end
+    return originals.parse(kind, request, ...)
+end
+
+--- Leaves the reads their time, and writes between the mark of a query and its first reads.
+function disturbance.start_at_marks(given_prefix)
+    prefix, rounds_left, round_count = given_prefix, 2, 0
+    queries.parse = disturb_at_mark
+end
+
+local function resize_all_rows()
+    local items = box.space[prefix .. 'items']
+    for _, item in ipairs(items:select()) do
+        items:update(item[1], {{'=', 3, math.random(10)}})
+    end
+end
+
+local function resize_and_parse(kind, request, ...)
+    if request.after ~= nil and round_count == 0 then
+        round_count = 1
+        box.session.su('admin', box.atomic, resize_all_rows)
+    end
+    return originals.parse(kind, request, ...)
+end
+
+--- Changes all rows before the second call of a list, and so also the row at which each call begins.
+function disturbance.start_on_all_rows(given_prefix)
+    prefix, round_count = given_prefix, 0
+    queries.parse = resize_and_parse
+end
+
 --- Returns how often rows were written.
 function disturbance.stop()
     Meter.yield, queries.parse, slices.start = originals.yield, originals.parse, originals.start

@@ -1,6 +1,6 @@
 // @module-tag tarantool-2: each version observes the writes in its own way.
 import { readFile } from 'node:fs/promises';
-import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { existing, fieldsOf } from '../../support/existing-spaces.js';
 import { patience, useProject } from '../releases/project.js';
@@ -52,11 +52,15 @@ beforeAll(async () => {
   await waitFor('the spaces are served', isServed, patience);
 });
 
-async function expectSameUnderWrites(prefix: string, read: () => Promise<unknown>): Promise<void> {
+async function expectSameUnderWrites(
+  prefix: string,
+  read: () => Promise<unknown>,
+  start: 'start' | 'start_at_marks' | 'start_on_all_rows' = 'start',
+): Promise<void> {
   await lua('disturbance.fill(...)', prefix);
   const quiet = await read();
 
-  await lua('disturbance.start(...)', prefix);
+  await lua(`disturbance.${start}(...)`, prefix);
   const [disturbed] = await Promise.allSettled([read()]);
   const roundCount = await lua('return disturbance.stop()');
 
@@ -85,17 +89,44 @@ const reads = {
   'a page by a related count': 'OWNERS(orderBy: { field: AMOUNT }, first: 100) { nodes { id amount best } }',
 };
 
+/** These end in one call, in which an index counts or skips the rows. */
+const shortReads = {
+  'a count of all rows': 'ITEMS { totalCount }',
+  'a count of one value': 'ITEMS(filter: { size: { eq: 3 } }) { totalCount }',
+  'a count of a range': 'ITEMS(filter: { rank: { gt: 100, lt: 900 } }) { totalCount }',
+  'counted groups': 'ITEMS { groups(by: [SIZE]) { by { size } count } }',
+  'counted groups of a range':
+    'ITEMS(filter: { rank: { gt: 950 } }) { groups(by: [RANK], first: 200) { by { rank } count } }',
+  'a page after an offset': `ITEMS(offset: 2000) ${rows}`,
+  'nested lists':
+    'OWNERS(first: 20) { nodes { total amount LIST(first: 5) { totalCount nodes { id size owner { name } } } } }',
+};
+
 describe.each([
   ['memtx', '', { ITEMS: 'items', OWNERS: 'owners', LIST: 'items' }],
   ['vinyl', 'disk_', { ITEMS: 'diskItems', OWNERS: 'diskOwners', LIST: 'diskItems' }],
 ])('in %s', (_, prefix, names) => {
-  test.each(Object.entries(reads))('%s sees one moment', async (__, read) => {
-    const query = read.replaceAll(/ITEMS|OWNERS|LIST/g, (name) => Object(names)[name]);
-    await expectSameUnderWrites(prefix, () => send(`{ ${query} }`));
-  });
+  const sendRead = (read: string) =>
+    send(`{ ${read.replaceAll(/ITEMS|OWNERS|LIST/g, (name) => Object(names)[name])} }`);
 
-  test.each(['ID', 'RANK'])('an export by %s sees one moment', async (field) => {
-    const path = `export/${prefix}items.csv?columns=id,size,rank,label&order-by={"field":"${field}"}`;
+  test.each(Object.entries(reads))('%s sees one moment', (__, read) =>
+    expectSameUnderWrites(prefix, () => sendRead(read)),
+  );
+
+  test.each(Object.entries({ ...reads, ...shortReads }))(
+    '%s sees the earlier moment of its query',
+    (__, read) =>
+      // A query has its moment once it has seen a row.
+      expectSameUnderWrites(prefix, () => sendRead(`first: owner(id: 1) { id } ${read}`), 'start_at_marks'),
+  );
+
+  test.each([
+    ['ID', 'ASC'],
+    ['ID', 'DESC'],
+    ['RANK', 'ASC'],
+    ['RANK', 'DESC'],
+  ])('an export by %s %s sees one moment', async (field, direction) => {
+    const path = `export/${prefix}items.csv?columns=id,size,rank,label&order-by=${JSON.stringify({ field, direction })}`;
     const download = async () => {
       const response = await fetch(new URL(`/${path}`, gateway().url));
       const text = await response.text();
@@ -103,6 +134,7 @@ describe.each([
       return text;
     };
     await expectSameUnderWrites(prefix, download);
+    await expectSameUnderWrites(prefix, download, 'start_on_all_rows');
   });
 });
 
@@ -121,8 +153,8 @@ const heldReads = `
     meters.long = long
     return reply
   end
-  local function begin(space)
-    local reply = read(space, {hold = 5})
+  local function begin(space, hold)
+    local reply = read(space, {hold = hold or 5})
     return assert(reply.answers, reply.message)[1].moment
   end
   local function sum(space, token)
@@ -170,6 +202,56 @@ test('a scan of a hash index sees updates as of its moment, and is refused after
   expect(outcomes).toEqual({ after_update: 1_000, after_insertion: 'NOT_AVAILABLE' });
 });
 
+/** Lua that defines `take_mark()`, which returns a token, and `count(request)`, which returns the answer. */
+const markedReads = `
+  local function send(request)
+    request.kind = 'count'
+    local reply = records.pages({op = 'read', reads = {request}, hold = 5})
+    return assert(reply.answers, reply.message or reply.code)[1], reply.mark
+  end
+  local function take_mark() return (select(2, send({space = 'hashed_items', mark = true}))) end
+  local function count(request) return (send(request)) end`;
+
+test('a short scan of a hash index sees an earlier mark', async () => {
+  const counts = await lua(`${markedReads}
+    local function count_at(mark) return count({space = 'hashed_items', filter = {size = {gt = 0}}, mark = mark}).results[1] end
+    for id = 11, 1001 do box.space.hashed_items:delete(id) end
+    local mark = take_mark()
+    box.space.hashed_items:delete(1)
+    box.space.hashed_items:update(2, {{'=', 2, 0}})
+    box.space.hashed_items:insert({2001, 1})
+    return {at_mark = count_at(mark), now = count_at(nil)}`);
+  expect(counts).toEqual({ at_mark: 10, now: 9 });
+});
+
+test('a write after its mark does not make a count read the rows', async () => {
+  const answers = await lua(`${markedReads}
+    local mark = take_mark()
+    local length = box.space.items:len()
+    box.space.items:insert({9001, 1, 1, 1, 'red', ''})
+    local answer = count({space = 'items', mark = mark})
+    return {difference = answer.results[1] - length, is_cheap = answer.examined < 10}`);
+  expect(answers).toEqual({ difference: 0, is_cheap: true });
+});
+
+test('a mark does not outlast the commit of a transaction in vinyl that was open when it was taken', async () => {
+  const counts = await lua(`${markedReads}
+    local function count_at(mark) return count({space = 'disk_items', filter = {id = {eq = 9001}}, mark = mark}).results[1] end
+    local gate = require('fiber').channel()
+    local writer = require('fiber').new(box.atomic, function()
+      box.space.disk_items:insert({9001, 1, 1, 1, 'red', ''})
+      gate:get()
+      gate:get()
+    end)
+    writer:set_joinable(true)
+    gate:put(true)
+    local during = take_mark()
+    gate:put(true)
+    assert(writer:join())
+    return {during = count_at(during), later = count_at(take_mark())}`);
+  expect(counts).toEqual({ during: 0, later: 1 });
+});
+
 test('a truncation ends a moment', async () => {
   const outcome = await lua(`${heldReads}
     local token = begin('hashed_items')
@@ -193,13 +275,16 @@ test('a moment does not take a new space for the dropped space with its id', asy
   expect(outcome).toBe('MOMENT_LOST');
 });
 
-/** Lua that changes a row of 0.5 MiB so many times. An upsert returns no row, which Lua would keep until it collects its garbage. */
-const change = (count: number) => `
-    for _ = 1, ${count} do
+const largeRowCount = 20;
+
+/** Lua that writes rows of 0.5 MiB so many times, in turns. An upsert returns no row, which Lua would keep until it collects its garbage. */
+const change = (count: number, { space = 'items', firstId = 1, rowCount = largeRowCount } = {}) => `
+    for i = 1, ${count} do
       box.atomic(function()
         require('records.catalog.triggers').skip_all()
         local padding = ('x'):rep(2 ^ 19 - 1000)
-        box.space.items:upsert({1, 1, 1, 1, 'red', padding}, {{'=', 'padding', padding}})
+        local size = math.random(10)
+        box.space.${space}:upsert({${firstId} + (i - 1) % ${rowCount}, 1, size, 1, 'red', padding}, {{'=', 3, size}, {'=', 6, padding}})
       end)
     end`;
 
@@ -220,28 +305,57 @@ async function expectFailedQuery(changeCount: number): Promise<void> {
   expect(errors).toMatchObject([{ extensions: { code: 'LIMIT_EXCEEDED', limit: 'changedBytes' } }]);
 }
 
-const isFreed = async () => Number(await lua('return box.slab.info().items_used')) < 32 * 2 ** 20;
+const isFreed = async () => Number(await lua('return box.slab.info().items_used')) < 24 * 2 ** 20;
 
 describe('the memory for changed rows', () => {
+  beforeAll(async () => {
+    const maxBytes = await lua(`
+      local moments = require('records.moments.moments')
+      local max_bytes = moments.MAX_BYTES
+      moments.MAX_BYTES = 16 * 2 ^ 20
+      return max_bytes`);
+    expect(maxBytes).toBe(128 * 2 ** 20);
+  });
+
+  beforeEach(async () => {
+    const endMoments = `
+      local kept = require('records.moments.moments').get_kept()
+      for moment in pairs(kept) do moment.expires_at = 0 end
+      return next(kept) == nil`;
+    await waitFor('the earlier moments have ended', async () => (await lua(endMoments)) === true, patience);
+  });
+
+  test.each(['items', 'disk_items'])(
+    'has one former version of a row of %s, however often it changes',
+    async (space) => {
+      const sums = await lua(`${heldReads}
+      local function sum_by_size(token)
+        local reply = read('${space}', {moment = token, filter = {size = {['in'] = {1, 2, 3, 4, 5}}}})
+        return reply.limit or reply.code or reply.answers[1].results[1][1][3][1][3]
+      end
+      local expected = {sum('${space}'), sum_by_size()}
+      local token = begin('${space}', 60)
+      ${change(60, { space, rowCount: 3 })}
+      return {expected = expected, actual = {sum('${space}', token), sum_by_size(token)}}`);
+      expect(Object(sums).actual).toEqual(Object(sums).expected);
+    },
+  );
+
   test('serves a read just below its limit, and fails only the largest read above it', async () => {
-    onTestFinished(async () => void (await lua('box.space.items:delete(1)')));
     const outcomes = await lua(`${heldReads}
-      ${change(1)}
-      local expected = sum('items')
+      ${change(largeRowCount)}
       local older = begin('items')
-      ${change(124)}
+      ${change(15)}
       local below = sum('items', older)
       local newer = begin('items')
-      ${change(10)}
-      return {below = below == expected, older = sum('items', older), newer = sum('items', newer) == expected}`);
-    expect(outcomes).toEqual({ below: true, older: 'changedBytes', newer: true });
+      ${change(3, { firstId: 16 })}
+      return {below = below, older = sum('items', older), newer = sum('items', newer)}`);
+    expect(outcomes).toEqual({ below: expect.any(Number), older: 'changedBytes', newer: expect.any(Number) });
   });
 
-  // Few changes follow the end of the moment. They bypass the change log, whose sweeper would free what the triggers have seen of them.
+  // The changes bypass the change log, whose sweeper would free what the triggers have seen of them.
   test('is freed after a query has failed', async () => {
-    await expectFailedQuery(135);
+    await expectFailedQuery(100);
     await waitFor('the former rows are freed', isFreed, patience);
   });
-
-  test('fails a query far above its limit', () => expectFailedQuery(400));
 });

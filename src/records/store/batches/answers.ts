@@ -121,7 +121,8 @@ function parseListReplies(
 ): readonly KeyReply[] {
   const { kind, space, isMerge } = template;
   const { results } = answer;
-  const logPosition = kind === 'page' ? parsePosition(fields.positions[space.name]) : null;
+  const positions = answer.positions ?? fields.positions;
+  const logPosition = kind === 'page' ? parsePosition(positions[space.name]) : null;
   const job = recipients[0]?.job;
   const hadEarlierCall = job?.isContinued === true || job?.step.isScan === true;
   const isScan = hadEarlierCall || answer.seconds / results.length >= minScanSeconds;
@@ -141,7 +142,7 @@ function parseListReplies(
     isScan,
     buckets: answer.buckets,
     stamp: fields.stamp,
-    positions: fields.positions,
+    positions,
     position: logPosition,
     answeredBy,
   }));

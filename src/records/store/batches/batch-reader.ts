@@ -5,6 +5,7 @@ import { isBudgeted, type ReadMode } from '../../query/read-mode.js';
 import type { Read, ReadKind } from '../../query/read.js';
 import { findParent } from '../alike-reads.js';
 import type { StoreOperation } from '../operation.js';
+import type { ShardMark } from '../query-moment.js';
 import type { ReadStep } from '../read-step.js';
 import { BatchSender, type BatchScope } from './batch-sender.js';
 import { createTentativeReadError, ReadJob, type Lookup } from './job.js';
@@ -23,6 +24,12 @@ import { TemplateCache } from './templates.js';
  */
 const maxSearchedJobs = 8;
 
+interface ReadOrigin {
+  readonly step: ReadStep;
+  readonly operation: StoreOperation;
+  readonly mark?: ShardMark | undefined;
+}
+
 /**
  * Reads from one shard in batches: the rows, pages, counts and groups that operations request together (a wave:
  * base/waves.ts) share one call. A call is sent after its last read was requested, so no result is older than its request.
@@ -40,14 +47,14 @@ export class BatchReader {
   }
 
   /** Resolves to the reply for one step. Rejects like its call, with ScanUnfinishedError, or with OverloadedError. */
-  read(requested: Read, step: ReadStep, operation: StoreOperation): Promise<RepliesByKind[ReadKind]> {
+  read(requested: Read, { step, operation, mark }: ReadOrigin): Promise<RepliesByKind[ReadKind]> {
     return new Promise((resolve, reject) => {
       // Checked here, because a call that several operations share ignores their signals.
       if (operation.signal?.aborted === true) throw new CancelledError('The operation was canceled');
       const read = this.#standsAlone(requested, step) ? { ...requested, parent: undefined } : requested;
       const key = read.kind === 'row' ? read.id : (findParent(read)?.id ?? null);
       const allowedStep = read.isTentative === true ? limitTentativeStep(read, step) : step;
-      this.#add({ read, key, resolve, reject }, allowedStep, operation);
+      this.#add({ read, key, mark, resolve, reject }, allowedStep, operation);
     });
   }
 
@@ -62,7 +69,8 @@ export class BatchReader {
 
   #add(lookup: Lookup, step: ReadStep, operation: StoreOperation): void {
     if (step.isScan === true) operation.onScan?.();
-    const { mode } = lookup.read;
+    const { mark } = lookup;
+    const mode = mark?.mode ?? lookup.read.mode;
     const template = (operation.templates ?? this.#templates).get(lookup.read, step);
     const scheduler = this.#getScheduler(mode);
 
@@ -71,12 +79,12 @@ export class BatchReader {
     for (let index = arrivals.length - 1; index >= oldestIndex; index--) {
       const job = arrivals[index];
       if (job?.template !== template || job.operation !== operation || job.mode !== mode) continue;
-      if (!canShareJob(job.step, step)) continue;
+      if (job.mark !== mark || !canShareJob(job.step, step)) continue;
       job.lookups.push(lookup);
       return;
     }
 
-    const job = new ReadJob({ template, mode, step, operation });
+    const job = new ReadJob({ template, mode, mark, step, operation });
     job.lookups.push(lookup);
     scheduler.add(job);
   }

@@ -8,7 +8,7 @@ import type {
 import type { ReplicaSetView } from '../../../replicaset/view.js';
 import { NodeError } from '../../../tarantool/errors.js';
 import { BytesExceededError, MomentLostError, NodeLimitError } from '../../model/errors.js';
-import { getBatch, type ReadCall } from '../../protocol/read-calls.js';
+import { getBatch, type BatchReply, type ReadCall } from '../../protocol/read-calls.js';
 import type { BatchAnswer } from '../../protocol/read-replies.js';
 import { splitIntoChunks } from '../joins/substitution.js';
 import { createLateReadError, noteWait } from '../late-reads.js';
@@ -82,22 +82,33 @@ export class BatchSender {
     const sentAt = clock.now();
     const viewAtSend = replicaSet.view;
     try {
-      const requests = reads.map(({ template, keys }) => template.buildRequest(keys));
+      const requests = reads.map(({ template, keys, mark }) => template.buildRequest(keys, mark));
+      const needsMark = reads.some(({ mark }) => mark === true);
+      const holdMs = needsMark ? call.deadlineAt - sentAt : undefined;
       // The rows that a rejected call has examined cannot be attributed to one of several reads. Each is then sent again alone.
       const tally = reads.length === 1 ? reads[0]?.recipients[0]?.job.step.tally : undefined;
-      const batch = await getBatch(replicaSet, { space, reads: requests, tally }, call);
+      const batch = await getBatch(replicaSet, { space, reads: requests, tally, holdMs }, call);
       this.#noteWaits(reads, batch.fields.answers, sentAt);
       reads.forEach((read, index) => {
         const answer = batch.fields.answers[index];
         if (answer === undefined) read.putBack();
-        else
-          for (const recipient of deliverAnswer(read, answer, batch)) this.#continueAsScan(recipient, answer);
+        else this.#deliver(read, answer, batch);
       });
     } catch (error) {
       if (!isLateScan(call, error, [viewAtSend, replicaSet.view])) return this.#recover(reads, call, error);
       for (const { job, lookup } of reads.flatMap(({ recipients }) => recipients))
         lookup.reject(createLateReadError(job.operation, job.step.missingIndex));
     }
+  }
+
+  #deliver(read: SharedRead, answer: BatchAnswer, batch: BatchReply): void {
+    const { mark } = batch.fields;
+    // A query that has seen no row yet can still share a later scan, and so its mark.
+    if (read.mark === true && mark !== undefined && answer.results.length > 0) {
+      for (const { job, lookup } of read.distributeMark(mark, batch.answeredBy))
+        this.#requeue(lookup, job.step, job.operation);
+    }
+    for (const recipient of deliverAnswer(read, answer, batch)) this.#continueAsScan(recipient, answer);
   }
 
   #noteWaits(reads: readonly SharedRead[], answers: readonly BatchAnswer[], sentAt: number): void {

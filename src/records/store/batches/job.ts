@@ -4,15 +4,21 @@ import type { RepliesByKind } from '../../protocol/read-replies.js';
 import type { ReadMode } from '../../query/read-mode.js';
 import type { Read, ReadKind } from '../../query/read.js';
 import type { StoreOperation } from '../operation.js';
+import type { ShardMark } from '../query-moment.js';
 import type { ReadStep } from '../read-step.js';
 import type { FairJob } from './fair-queue.js';
 import type { ReadTemplate } from './templates.js';
+
+/** The token of a mark, or true to get a new mark: query-moment.ts. */
+export type RequestedMark = string | true | undefined;
 
 /** The read of one row or one list, which waits for its reply. */
 export interface Lookup {
   readonly read: Read;
   /** The id of the row or of the parent. Null for a list without a parent. */
   readonly key: Id;
+  /** Set for a read at the moment of its query. */
+  readonly mark?: ShardMark | undefined;
   readonly resolve: (reply: RepliesByKind[ReadKind]) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -24,6 +30,7 @@ export interface Lookup {
 export class ReadJob implements FairJob {
   readonly template: ReadTemplate;
   readonly mode: ReadMode;
+  readonly mark: ShardMark | undefined;
   readonly step: ReadStep;
   readonly operation: StoreOperation;
   readonly subject: string;
@@ -39,16 +46,23 @@ export class ReadJob implements FairJob {
   constructor({
     template,
     mode,
+    mark,
     step,
     operation,
-  }: Pick<ReadJob, 'template' | 'mode' | 'step' | 'operation'>) {
+  }: Pick<ReadJob, 'template' | 'mode' | 'step' | 'operation'> & Pick<Lookup, 'mark'>) {
     this.template = template;
     this.mode = mode;
+    this.mark = mark;
     this.step = step;
     this.operation = operation;
     this.subject = operation.subject ?? '';
     this.deadlineAt = operation.deadlineAt;
     this.isContinued = step.after !== undefined;
+  }
+
+  /** The key `mark` of its request, if it is sent now. */
+  get requestedMark(): RequestedMark {
+    return this.mark?.toRequest(this.mode);
   }
 
   get isFinished(): boolean {

@@ -220,5 +220,6 @@ const isPlainRowJob = ({ template, step }: ReadJob): boolean =>
 const canShareScan = (scan: ReadJob, other: ReadJob): boolean =>
   other.deadlineAt >= scan.deadlineAt &&
   other.template.text === scan.template.text &&
+  other.requestedMark === scan.requestedMark &&
   other.lookups[0]?.key === scan.lookups[0]?.key &&
   toReadModeKey(other.mode) === toReadModeKey(scan.mode);

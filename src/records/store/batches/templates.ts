@@ -40,10 +40,11 @@ export class ReadTemplate {
   }
 
   /** Builds the read for these keys. A list without a parent ignores its only key. */
-  buildRequest(keys: readonly Id[]): object {
-    if (this.kind === 'row') return Object.assign({ ids: keys }, this.#request);
-    if (this.#parentField === null) return this.#request;
-    return Object.assign({ each: { field: this.#parentField, values: keys } }, this.#request);
+  buildRequest(keys: readonly Id[], mark?: string | true): object {
+    const request: Record<string, unknown> = mark === undefined ? {} : { mark };
+    if (this.kind === 'row') request['ids'] = keys;
+    else if (this.#parentField !== null) request['each'] = { field: this.#parentField, values: keys };
+    return Object.assign(request, this.#request);
   }
 }
 

@@ -203,7 +203,7 @@ export class ShardedReads {
   ): Promise<RepliesByKind[Kind]> {
     const mode = adaptModeToShard(read.mode, target, this.#router);
     const localRead: Read<Kind> = mode === read.mode ? read : { ...read, mode };
-    const localStep = Object.assign({ buckets: target.buckets }, step);
+    const localStep = Object.assign({ buckets: target.buckets, followsBuckets: target.needsLeader }, step);
     return this.#getReader(target.shard, read.space).read<Kind>(localRead, localStep, operation);
   }
 

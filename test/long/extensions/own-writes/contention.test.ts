@@ -209,23 +209,24 @@ describe('custom code beside other writers', alsoOnTarantool2, () => {
     expect(await run(script)).toEqual(['A', true, true]);
   });
 
-  test('a serializable query sees one moment in two runs, although each meets a write', async () => {
-    const id = await addShop();
-    const filter = { id: { eq: id } };
-    let runs = 0;
-    const script: Script<'shops'> = async ({ shops }) => {
-      const before = await shops.get(id, { derived: ['score'] });
-      runs += 1;
-      await update(id, { views: runs });
-      const [after] = await shops.find({ filter });
-      const [group] = await shops.groups({ filter, max: ['views'] });
-      return [before?.['views'], after?.['views'], group?.['max']];
-    };
-    expect(await runQuery(caller, script)).toEqual([1, 1, { views: 1 }]);
-    expect(runs).toBe(2);
-    // A query does not inherit the isolation of config.yaml.
-    expect(await runQuery(caller, script, 'plainQuery')).toEqual([2, 3, { views: 3 }]);
-  });
+  test.each(['snapshot', 'plainQuery'])(
+    'the query %s sees one moment in one run, although it meets a write',
+    async (name) => {
+      const id = await addShop();
+      const filter = { id: { eq: id } };
+      let runs = 0;
+      const script: Script<'shops'> = async ({ shops }) => {
+        const before = await shops.get(id, { derived: ['score'] });
+        runs += 1;
+        await update(id, { views: runs });
+        const [after] = await shops.find({ filter });
+        const [group] = await shops.groups({ filter, max: ['views'] });
+        return [before?.['views'], after?.['views'], group?.['max']];
+      };
+      expect(await runQuery(caller, script, name)).toEqual([0, 0, { views: 0 }]);
+      expect(runs).toBe(1);
+    },
+  );
 
   test('a serializable query can be live, and does not fail because of torn reads', async () => {
     const id = await addShop();

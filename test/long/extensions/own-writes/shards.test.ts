@@ -96,17 +96,6 @@ test.each([1, 21])(
   },
 );
 
-test('a serializable query reads either shard, but not both', async () => {
-  const readOrders = (...ids: number[]) =>
-    runQuery<'orders'>(caller, ({ orders }) => Promise.all(ids.map((id) => orders.get(id))));
-  expect(await readOrders(1)).toMatchObject([{ id: 1 }]);
-  expect(await readOrders(21)).toMatchObject([{ id: 21 }]);
-  const refusal =
-    /^NOT_AVAILABLE: This query is serializable, but its read of orders needs a different shard/;
-  expect(await readOrders(1, 21)).toMatch(refusal);
-  expect(await runQuery<'orders'>(caller, ({ orders }) => orders.count())).toMatch(refusal);
-});
-
 test('a loop reads its writes on one shard, and then on the shard to which its bucket has moved', async () => {
   const values = { orderId: 25, price: 1 };
   const result = await run(async ({ orders, items }) => {
@@ -126,6 +115,20 @@ test('a bucket can move while the code runs', async () => {
     return Promise.all([orders.get(1), orders.get(id)]);
   });
   expect(result).toMatchObject([{ total: 5 }, { total: 6 }]);
+});
+
+test('a query sees one moment on each shard, also of a bucket that leaves', async () => {
+  const counts = await runQuery<'orders' | 'items'>(caller, async ({ orders, items }) => {
+    const count = () => Promise.all([items.count(), items.count({ orderId: { eq: 1 } }), orders.count()]);
+    const before = await count();
+    for (const orderId of [1, 21])
+      expect(await run((db) => db.items.add({ orderId, number: 900, price: 1 }))).toBe(`${orderId}:900`);
+    const afterWrites = await count();
+    await cluster().moveBucket(22, 'shard-a');
+    return [before, afterWrites, await count()];
+  });
+  const [before, ...later] = Object(counts);
+  expect(later).toEqual([before, before]);
 });
 
 test('a retry gets its result while the shard of a referenced row is down', async () => {

@@ -41,18 +41,6 @@ export const customCodeStories: readonly Story[] = [
   },
   {
     stated: 'The same number of rows applies to all reads',
-    variant: 'a query',
-    max: 10_000,
-    // More would exceed the limit of returned rows.
-    farAbove: 50_000,
-    ...calling('getPointsAtOneMoment'),
-    refusal: { code: 'NOT_AVAILABLE', message: 'the limit of 10000 examined rows' },
-    isLargeRead: true,
-    // A query may repeat a read any number of times. So all 50,000 wait in line until 10,000 different ones are answered.
-    capFactor: 2,
-  },
-  {
-    stated: 'The same number of rows applies to all reads',
     variant: 'a mutation',
     max: 10_000,
     farAbove: 50_000,

@@ -26,6 +26,7 @@ local journals = {}
 ---@field stop fun(space_id: integer)? Removes the triggers that only this journal needs.
 
 ---@class JournalListener
+---@field before_change fun(journal: Journal, bytes: integer)
 ---@field on_growth fun(bytes: integer)
 ---@field on_gap fun(journal: Journal?) Called if a change could not be recorded. Without a journal, any of them can lack it.
 
@@ -55,10 +56,11 @@ local function append(space_id, previous, row)
     local change = journal.last
     change.previous = previous
     change.row = row
+    local bytes = journals.measure(change)
+    listener.before_change(journal, bytes)
+
     change.next = {}
     journal.last = change.next
-
-    local bytes = journals.measure(change)
     journal.bytes = journal.bytes + bytes
     listener.on_growth(bytes)
 end

@@ -29,6 +29,8 @@ local moment_cursors = {}
 ---@field chunk_number integer?
 ---@field slot integer?
 ---@field key_tuple Tuple?
+---@field harmless_moves integer? In a hash index: the moves before a scan from the start.
+---@field removed_rows Tuple[]? In a hash index: the rows that follow those of the index.
 
 local SIGNS = {ALL = 1, EQ = 1, GE = 1, GT = 1, REQ = -1, LE = -1, LT = -1}
 -- Skipping this many new rows takes about 0.1 ms.
@@ -224,19 +226,58 @@ local function fill_merged(cursor, block, max_count)
     end
 end
 
+-- Returns the next row of the moment that the hash index no longer has.
+---@param cursor MomentCursor
+---@param overlay Overlay
+local function next_removed(cursor, overlay)
+    if cursor.removed_rows == nil then
+        cursor.removed_rows = {}
+        for _, row in ipairs(overlay:list_former_rows()) do
+            if not cursor.opened.handle:get(overlay.definition:extract_key(row)) then
+                table.insert(cursor.removed_rows, row)
+            end
+        end
+    end
+    return (table.remove(cursor.removed_rows))
+end
+
 -- A hash index moves its rows when it gains or loses one, and nothing tells which of them the cursor has passed.
 ---@param cursor MomentCursor
+local function next_changed_in_hash_order(cursor)
+    local opened = cursor.opened
+    while true do
+        local row = take_from_source(cursor)
+        local overlay = cursor.view:get_overlay(opened.handle, opened.meter)
+        if overlay.move_count > cursor.harmless_moves then
+            local name = box.space[opened.handle.space_id].name
+            validation.lack(('Scanning %s while rows are added or removed needs a primary index of the type TREE'):format(name))
+        elseif not row then
+            return (next_removed(cursor, overlay))
+        end
+        local entry = overlay:find_at(row)
+        if not entry or not overlay.is_absent[entry] then
+            return entry or row
+        end
+    end
+end
+
+---@param cursor MomentCursor
 local function next_in_hash_order(cursor)
-    local row = cursor.source:next()
     if cursor.view.first.next == nil then
-        return row
+        return (take_from_source(cursor))
     end
-    local overlay = cursor.view:get_overlay(cursor.opened.handle, cursor.opened.meter)
-    if overlay.has_moves then
-        local name = box.space[cursor.opened.handle.space_id].name
-        validation.lack(('Scanning %s while rows are added or removed needs a primary index of the type TREE'):format(name))
+    return (next_changed_in_hash_order(cursor))
+end
+
+-- A scan that cannot yield, and that begins at the start, is not disturbed by earlier moves.
+---@param view View
+---@param opened OpenedCursor
+local function count_harmless_moves(view, opened)
+    local is_from_start = #opened.key == 0 and opened.options.after == nil
+    if opened.meter.kind ~= 'short' or not is_from_start or view.first.next == nil then
+        return 0
     end
-    return row and overlay:find_at(row) or row
+    return view:get_overlay(opened.handle, opened.meter).move_count
 end
 
 --- Returns a cursor over the rows that `source` would have returned at the moment of a view.
@@ -256,6 +297,7 @@ function moment_cursors.wrap(source, view, opened)
         sign = SIGNS[iterator],
         last = false,
         has_source_ended = false,
+        harmless_moves = is_hash_order and count_harmless_moves(view, opened) or nil,
     }
 end
 

@@ -1,16 +1,19 @@
 -- A moment lets a read see its spaces as they were when it began, although it yields or takes several calls. It has a view
 -- (moments/views.lua) of each of these spaces. A read that ends without a yield needs none. docs/decisions/0039 has the reasons.
 --
---   open     a call reads it
+--   open     a call reads it, or has just read it at a mark (moments/marks.lua), as further calls can
 --   lent     the gateway has its token (moments/tokens.lua), and can continue the read until the lease ends
 --   dropped  it was the largest when all moments together exceeded MAX_BYTES. Its reads fail
 --   closed   a call with its token restores it from the change log, or else is refused with MOMENT_LOST
 local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
+local compaction = require('records.moments.compaction')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local garbage = require('records.storage.garbage')
 local journals = require('records.changes.journals')
+local marks = require('records.moments.marks')
+local recorder = require('records.changes.recorder')
 local tokens = require('records.moments.tokens')
 local views = require('records.moments.views')
 
@@ -26,7 +29,11 @@ local LEASE = 5
 -- Seconds, after the end of a list. Equal lists share their first call, and each continues on its own.
 local FINAL_LEASE = 1
 local MAX_LEASE = 60
+-- Seconds. The reads of one query mostly follow each other at once.
+local MARK_LEASE = 0.1
 local SWEEP_INTERVAL = 0.5
+-- Moments are compacted whenever they have grown by this part of MAX_BYTES.
+local COMPACTION_STEP = 1 / 8
 
 local LOST = {status = 'rejected', code = 'MOMENT_LOST'}
 local INTERRUPTED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'The node has lost track of the changes during the read'}
@@ -39,6 +46,7 @@ local INTERRUPTED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'The 
 ---@field schema_version integer
 ---@field reader_count integer The calls that are using it.
 ---@field sorted_runs table<SortedRun, true> For its lists: read/sorted_runs.lua.
+---@field compacted table<View, Compacted>? What replaces the changes of its views once no call uses it.
 ---@field token string?
 ---@field expires_at number The end of its lease, on fiber.clock().
 ---@field failure table? The reply for its reads, once it is dropped.
@@ -49,13 +57,18 @@ Moment.__index = Moment
 local kept = {}
 ---@type table<string, Moment> Lent or dropped, by token.
 local lent = {}
----@type table<integer, Moment> By the id of the fiber that is in moments.run().
+---@type table<string, Moment> By the number of a mark, and the names of the spaces.
+local by_mark = setmetatable({}, {__mode = 'v'})
+---@type table<integer, Moment|ReadMark> By the id of the fiber that is in moments.run() or moments.probe().
 local current = {}
 -- At least the memory of all moments. It only grows, until count_bytes() corrects it.
 local estimated_bytes = 0
 -- The memory of all moments at the last sweep, plus all growth since then.
 local uncollected_bytes = 0
 local is_sweeping = false
+-- The memory of all moments after the last compaction, or less.
+local compacted_bytes = 0
+local is_compacting = false
 
 -- Returns the memory of all moments, and for each journal in use the part that the oldest of its views needs.
 local function count_bytes()
@@ -72,6 +85,11 @@ local function count_bytes()
         total = total + bytes
     end
     return total, bytes_by_journal
+end
+
+local function correct_estimate()
+    estimated_bytes = count_bytes()
+    compacted_bytes = math.min(compacted_bytes, estimated_bytes)
 end
 
 ---@return Moment
@@ -96,6 +114,7 @@ local function drop(moment, failure)
     kept[moment] = nil
     moment.failure = failure
     moment.sorted_runs = {}
+    moment.compacted = nil
     for _, view in pairs(moment.views) do
         view:drop(failure)
     end
@@ -107,19 +126,75 @@ local function build_limit_reply()
     return {status = 'rejected', code = 'LIMIT_EXCEEDED', limit = 'changedBytes', max = moments.MAX_BYTES, message = message}
 end
 
+---@param moment Moment
+local function adopt_compacted(moment)
+    if moment.compacted == nil or moment.reader_count > 0 then
+        return
+    end
+    for view, compacted in pairs(moment.compacted) do
+        view:replace_start(compacted)
+    end
+    moment.compacted = nil
+    correct_estimate()
+end
+
+-- Returns the moments that have a large view of each journal.
+---@return table<Journal, Moment[]>
+local function group_large_views()
+    local min_bytes = COMPACTION_STEP * moments.MAX_BYTES / 16
+    local moments_by_journal = {}
+    for moment in pairs(kept) do
+        for _, view in pairs(moment.views) do
+            if view:count_journal_bytes() >= min_bytes then
+                moments_by_journal[view.journal] = moments_by_journal[view.journal] or {}
+                table.insert(moments_by_journal[view.journal], moment)
+            end
+        end
+    end
+    return moments_by_journal
+end
+
+-- Yields. Views share the changes of their journal, but not the compacted ones, which must therefore be several times smaller.
+local function compact_views()
+    for journal, sharers in pairs(group_large_views()) do
+        for _, moment in ipairs(sharers) do
+            local view = moment.views[journal.space.id]
+            local journal_bytes = view:count_journal_bytes()
+            local compacted = moment.failure == nil and compaction.build(view)
+            if compacted and moment.failure == nil and (compacted.bytes - view.own_bytes) * #sharers <= journal_bytes / 2 then
+                moment.compacted = moment.compacted or {}
+                moment.compacted[view] = compacted
+                adopt_compacted(moment)
+            end
+        end
+    end
+end
+
+local function compact()
+    fibers.attempt(compact_views)
+    correct_estimate()
+    compacted_bytes = estimated_bytes
+    is_compacting = false
+end
+
 local function note_growth(bytes)
     estimated_bytes = estimated_bytes + bytes
     uncollected_bytes = uncollected_bytes + bytes
     while estimated_bytes > moments.MAX_BYTES do
-        estimated_bytes = count_bytes()
+        correct_estimate()
         if estimated_bytes > moments.MAX_BYTES then
             drop(find_largest(), build_limit_reply())
         end
+    end
+    if not is_compacting and estimated_bytes > compacted_bytes + COMPACTION_STEP * moments.MAX_BYTES then
+        is_compacting = true
+        fibers.start('moment_compaction', compact)
     end
 end
 
 ---@param journal Journal? Nil for all journals.
 local function drop_readers(journal)
+    marks.forget(journal and journal.space.id)
     for moment in pairs(kept) do
         if journal == nil or moment.views[journal.space.id] ~= nil then
             drop(moment, INTERRUPTED)
@@ -127,7 +202,7 @@ local function drop_readers(journal)
     end
 end
 
-journals.set_listener({on_growth = note_growth, on_gap = drop_readers})
+journals.set_listener({before_change = marks.note_change, on_growth = note_growth, on_gap = drop_readers})
 
 ---@param moment Moment
 local function close_if_unused(moment)
@@ -152,6 +227,8 @@ local function sweep()
     end
     local bytes, bytes_by_journal = count_bytes()
     estimated_bytes = bytes
+    compacted_bytes = math.min(compacted_bytes, bytes)
+    bytes = bytes + marks.expire(bytes_by_journal)
     journals.keep_only(bytes_by_journal)
     -- Former rows keep their part of memtx.memory until the garbage collector has run.
     local freed_bytes = uncollected_bytes - bytes
@@ -163,20 +240,28 @@ local function sweep()
     return is_sweeping
 end
 
+local function start_sweeping()
+    if not is_sweeping then
+        is_sweeping = true
+        fibers.loop('moments', sweep)
+    end
+end
+
 local function count_truncations(space_id)
     local row = box.space._truncate:get(space_id)
     return row and row[2] or 0
 end
 
---- Returns the present moment. Pass it to run() or lend() before the next yield.
+--- Returns the moment of a mark, or else the present one. Pass it to run() or lend() before the next yield. Can raise a reply.
 ---@param names table<string, any> The stored names of the spaces to read, as keys.
+---@param mark ReadMark?
 ---@return Moment
-function moments.open(names)
+function moments.open(names, mark)
     local moment = setmetatable({
         views = {},
-        positions = tokens.read_positions(names),
+        positions = {},
         truncations = {},
-        readable = buckets.is_on() and buckets.readable() or nil,
+        readable = mark and mark.readable or (buckets.is_on() and buckets.readable() or nil),
         schema_version = binding.schema_version(),
         sorted_runs = {},
         reader_count = 0,
@@ -184,15 +269,53 @@ function moments.open(names)
     }, Moment)
     for name in pairs(names) do
         local space = box.space[name]
-        moment.views[space.id] = views.open(space, note_growth)
+        local entry = nil
+        if mark ~= nil and mark:has_changed(space.id) then
+            entry = mark:find_entry(space.id) or error(LOST, 0)
+            moment.positions[name] = entry.position
+        else
+            moment.positions[name] = recorder.position(name) or false
+        end
+        moment.views[space.id] = views.open(space, note_growth, entry)
         moment.truncations[space.id] = count_truncations(space.id)
     end
     kept[moment] = true
     note_growth(MOMENT_BYTES)
-    if not is_sweeping then
-        is_sweeping = true
-        fibers.loop('moments', sweep)
+    start_sweeping()
+    return moment
+end
+
+--- Like marks.take().
+---@param catalog Catalog
+---@param hold number
+function moments.take_mark(catalog, hold)
+    start_sweeping()
+    return marks.take(catalog, hold)
+end
+
+--- Returns the mark of a token, or raises a reply.
+---@return ReadMark
+function moments.find_mark(token)
+    return marks.find(tostring(token)) or error(LOST, 0)
+end
+
+--- Like open(), but the reads of the same spaces share the moment, and so its overlays. It also serves them if the mark is forgotten.
+---@param names table<string, any>
+---@param mark ReadMark
+---@return Moment
+function moments.share(names, mark)
+    local sorted_names = {}
+    for name in pairs(names) do
+        table.insert(sorted_names, name)
     end
+    table.sort(sorted_names)
+    local key = mark.number .. ' ' .. table.concat(sorted_names, ' ')
+    local moment = by_mark[key]
+    if moment == nil or not moment:is_valid() then
+        moment = moments.open(names, mark)
+        by_mark[key] = moment
+    end
+    moment.expires_at = math.max(moment.expires_at, fiber.clock() + MARK_LEASE)
     return moment
 end
 
@@ -202,6 +325,11 @@ end
 function Moment:find_changed(space_id)
     local view = self.views[space_id]
     return view ~= nil and view.first.next ~= nil and view or nil
+end
+
+---@param space_id integer
+function Moment:has_changed(space_id)
+    return self:find_changed(space_id) ~= nil
 end
 
 --- Refuses a continued read of other spaces than the moment has, as after a release that has changed a rule.
@@ -227,12 +355,14 @@ local function has_same_spaces(moment)
     return true
 end
 
+function Moment:is_valid()
+    return self.failure == nil and self.schema_version == binding.schema_version() and has_same_spaces(self)
+end
+
 --- Raises a reply if what a call has read so far can be wrong.
 function Moment:check()
-    if self.failure ~= nil then
-        error(self.failure, 0)
-    elseif self.schema_version ~= binding.schema_version() or not has_same_spaces(self) then
-        error(INTERRUPTED, 0)
+    if not self:is_valid() then
+        error(self.failure or INTERRUPTED, 0)
     end
 end
 
@@ -247,8 +377,17 @@ function moments.run(moment, fn, ...)
         current[id] = outer
         moment.reader_count = moment.reader_count - 1
         close_if_unused(moment)
+        adopt_compacted(moment)
     end
     return fibers.finally(leave, fn, ...)
+end
+
+--- Like run(), for a function that reads no rows at a mark, but calls has_changed().
+---@param mark ReadMark
+function moments.probe(mark, fn, ...)
+    local id = fiber.id()
+    current[id] = mark
+    return fibers.finally(function() current[id] = nil end, fn, ...)
 end
 
 --- Returns the moments that reads can still use.
@@ -257,11 +396,11 @@ function moments.get_kept()
     return kept
 end
 
---- True if this fiber is in run(), and a space has changed since that moment. For the probes of an index that have no meter.
+--- True if this fiber is in run() or probe(), and a space has changed since then. For the probes of an index that have no meter.
 ---@param space_id integer
 function moments.has_changed(space_id)
     local moment = next(current) and current[fiber.id()]
-    return moment ~= nil and moment:find_changed(space_id) ~= nil
+    return moment ~= nil and moment:has_changed(space_id)
 end
 
 --- Keeps a moment for the next call of its read, and returns its token.

@@ -17,7 +17,7 @@ local overlays = {}
 ---@field chunks Tuple[][] The sorted entries. No chunk is empty.
 ---@field size integer The number of entries.
 ---@field is_absent table<Tuple, true>
----@field has_moves boolean True if a row was added or removed, or has changed its position.
+---@field move_count integer The changes that have added or removed a row, or changed its position.
 ---@field id_number integer? For a primary key that is one integer: the number of its field.
 ---@field by_id table<integer, Tuple> The entries of such an index, for lookups without comparisons.
 local Overlay = {}
@@ -30,7 +30,7 @@ function overlays.new(handle)
     if handle.id ~= 0 then
         definition = definition:merge(indexes.definition_of(box.space[handle.space_id].index[0]))
     end
-    local overlay = {definition = definition, chunks = {}, size = 0, is_absent = {}, has_moves = false, by_id = {}}
+    local overlay = {definition = definition, chunks = {}, size = 0, is_absent = {}, move_count = 0, by_id = {}}
     local part = handle.parts[1]
     if handle.id == 0 and #handle.parts == 1 and (part.type == 'unsigned' or part.type == 'integer') then
         overlay.id_number = part.fieldno
@@ -187,7 +187,7 @@ function Overlay:add(change)
     if previous and row and self.definition:compare(previous, row) == 0 then
         return
     end
-    self.has_moves = true
+    self.move_count = self.move_count + 1
     if row and insert(self, row) then
         self.is_absent[row] = true
     end

@@ -7,14 +7,13 @@ local garbage = require('records.storage.garbage')
 local json = require('json')
 local log = require('records.changes.log')
 local long_reads = require('records.storage.long_reads')
-local recorder = require('records.changes.recorder')
 local slices = require('records.storage.slices')
 local space_identity = require('records.catalog.space_identity')
 local uuid = require('uuid')
 
 local tokens = {}
 
----@class SpaceMark One space at a moment.
+---@class TokenSpace One space at a moment.
 ---@field layout string See describe_layout().
 ---@field number integer? With `at`, the position of its change log. Nil if its changes are not recorded.
 ---@field at string?
@@ -22,15 +21,15 @@ local tokens = {}
 ---@class Token
 ---@field id string
 ---@field buckets integer? The checksum of the readable buckets.
----@field spaces table<string, SpaceMark> By the stored name.
+---@field spaces table<string, TokenSpace> By the stored name.
 
 -- The fields of an entry of the change log.
 local ENTRY = {space = 1, number = 2, at = 3, kind = 4}
 -- The tuples that reading one change leaves to the garbage collector.
 local GARBAGE_PER_CHANGE = 4
 
--- Former rows fit a space while it has the same rows and types. New fields only extend this description.
-local function describe_layout(space)
+--- Former rows fit a space while it has the same rows and types. New fields only extend this description.
+function tokens.describe_layout(space)
     local identity = space_identity.read(space)
     local parts = {identity.id, identity.truncations}
     for _, entry in ipairs(formats.read_shared(space.name)) do
@@ -50,12 +49,12 @@ end
 function tokens.encode(positions, readable)
     local spaces = {}
     for name, position in pairs(positions) do
-        local mark = {layout = describe_layout(box.space[name])}
+        local state = {layout = tokens.describe_layout(box.space[name])}
         if position then
-            mark.number = position[1]
-            mark.at = tostring(position[2])
+            state.number = position[1]
+            state.at = tostring(position[2])
         end
-        spaces[name] = mark
+        spaces[name] = state
     end
     return json.encode({id = uuid.str(), buckets = checksum_buckets(readable), spaces = spaces})
 end
@@ -65,19 +64,19 @@ end
 ---@return Token?
 function tokens.decode_if_fitting(text)
     local token = json.decode(text)
-    for name, mark in pairs(token.spaces) do
+    for name, state in pairs(token.spaces) do
         local space = box.space[name]
-        if space == nil or not describe_layout(space):startswith(mark.layout) then
+        if space == nil or not tokens.describe_layout(space):startswith(state.layout) then
             return nil
         end
     end
     return token
 end
 
----@param mark SpaceMark
-local function has_position(name, mark)
-    local entry = log.index():get({name, mark.number})
-    return entry ~= nil and tostring(entry[ENTRY.at]) == mark.at
+---@param state TokenSpace
+local function has_position(name, state)
+    local entry = log.index():get({name, state.number})
+    return entry ~= nil and tostring(entry[ENTRY.at]) == state.at
 end
 
 local function new_pause()
@@ -94,13 +93,13 @@ local function new_pause()
     end
 end
 
--- Moves a view back from the entry `last_number` of the change log to a mark. Returns false if the log lacks a change between them.
+-- Moves a view back from the entry `last_number` of the change log to a token. Returns false if the log lacks a change between them.
 ---@param view View
----@param mark SpaceMark
-local function rewind_view(view, name, mark, last_number)
+---@param state TokenSpace
+local function rewind_view(view, name, state, last_number)
     local pause = new_pause()
     for _, entry in log.index():pairs({name, last_number}, {iterator = 'LE'}) do
-        if entry[ENTRY.space] ~= name or entry[ENTRY.number] <= mark.number then
+        if entry[ENTRY.space] ~= name or entry[ENTRY.number] <= state.number then
             break
         elseif entry[ENTRY.kind] ~= 'part' then
             local change = log.exact_rows(name, entry[ENTRY.number])
@@ -112,7 +111,7 @@ local function rewind_view(view, name, mark, last_number)
         pause()
     end
     -- The oldest entries are removed first.
-    return has_position(name, mark)
+    return has_position(name, state)
 end
 
 --- Moves a new moment back to that of a token. Returns false if the change logs do not lead there. Yields.
@@ -123,25 +122,15 @@ function tokens.rewind(moment, token)
     if checksum_buckets(moment.readable) ~= token.buckets then
         return false
     end
-    for name, mark in pairs(token.spaces) do
+    for name, state in pairs(token.spaces) do
         local position = moment.positions[name]
-        if not position or mark.number == nil or position[1] < mark.number or not has_position(name, mark) then
+        if not position or state.number == nil or position[1] < state.number or not has_position(name, state) then
             return false
-        elseif not rewind_view(moment.views[box.space[name].id], name, mark, position[1]) then
+        elseif not rewind_view(moment.views[box.space[name].id], name, state, position[1]) then
             return false
         end
     end
     return true
-end
-
---- Returns the positions of the change logs of some spaces now, for encode().
----@param names table<string, any> The stored names, as keys.
-function tokens.read_positions(names)
-    local positions = {}
-    for name in pairs(names) do
-        positions[name] = recorder.position(name) or false
-    end
-    return positions
 end
 
 return tokens

@@ -17,35 +17,49 @@ local DROPPED = {next = {}}
 ---@field overlay Overlay
 ---@field next_change JournalItem The first change that the overlay lacks.
 
+---@class ViewStart A point in the journal of a space.
+---@field first JournalItem The first change since then.
+---@field journal_bytes number The size of the journal at that time.
+---@field uncommitted JournalItem[]? In vinyl, the statements that were not committed yet.
+
 ---@class View
 ---@field journal Journal
 ---@field first JournalItem The first change since the moment. It has no `next` while the space is unchanged.
 ---@field journal_bytes_before number The size of the journal when the view began.
 ---@field own_bytes number The memory that it shares with no other view.
 ---@field by_index table<integer, IndexView>
+---@field differences {last: JournalItem, list: Difference[]}? The cache of moments/differences.lua.
 ---@field on_growth fun(bytes: integer)
 ---@field failure table? The reply for the reads of a view that was dropped.
 local View = {}
 View.__index = View
 
---- Returns the view of a space as it is now.
+---@param journal Journal
+---@return ViewStart
+local function find_present_start(journal)
+    local is_vinyl = journal.space.engine == 'vinyl'
+    local uncommitted = is_vinyl and vinyl_statements.list_uncommitted(journal.space.id) or nil
+    return {first = journal.last, journal_bytes = journal.bytes, uncommitted = uncommitted}
+end
+
+--- Returns the view of a space as it was at `start`, or else as it is now.
 ---@param space table A space of Tarantool.
 ---@param on_growth fun(bytes: integer) Called when `own_bytes` has grown.
+---@param start ViewStart?
 ---@return View
-function views.open(space, on_growth)
+function views.open(space, on_growth, start)
     local journal = journals.open(space)
+    start = start or find_present_start(journal)
     local view = setmetatable({
         journal = journal,
-        first = journal.last,
-        journal_bytes_before = journal.bytes,
+        first = start.first,
+        journal_bytes_before = start.journal_bytes,
         own_bytes = 0,
         by_index = {},
         on_growth = on_growth,
     }, View)
-    if space.engine == 'vinyl' then
-        for _, change in ipairs(vinyl_statements.list_uncommitted(space.id)) do
-            view:prepend(change)
-        end
+    for _, change in ipairs(start.uncommitted or {}) do
+        view:prepend({previous = change.previous, row = change.row})
     end
     return view
 end
@@ -77,6 +91,21 @@ function View:drop(failure)
     self.failure = failure
     self.first = DROPPED
     self.by_index = {}
+    self.differences = nil
+end
+
+--- Replaces the earlier changes. Only while no read uses the view: a cursor can have a row that the new changes do not mention.
+---@param compacted Compacted
+function View:replace_start(compacted)
+    -- The view was still being restored, or has been dropped.
+    if compacted.replaced ~= self.first then
+        return
+    end
+    self.first = compacted.first
+    self.journal_bytes_before = compacted.journal_bytes
+    self.own_bytes = compacted.bytes
+    self.by_index = {}
+    self.differences = nil
 end
 
 --- Forgets the overlays, because the id of an index can stand for another index after a change of the schema.

@@ -31,6 +31,7 @@ local answers = {}
 ---@field results any[] One result for each id or parent that the read has reached, or one result for a single list.
 ---@field scanned_to any[]? The key from which the last result must be continued.
 ---@field moment string? The token for the calls that continue the read.
+---@field positions table? Replaces the `positions` of the reply, for a page of earlier rows.
 ---@field key_fields string? For a count or groups that take several calls: the fields of that key, and of the key `after`.
 ---@field has_skipped boolean[]? For each page with an offset: true if the node has skipped the rows of the offset.
 ---@field bytes integer
@@ -199,7 +200,9 @@ local function can_meet_writes(query, meter)
 end
 
 local function open_moment(query)
-    if query.coverage ~= nil then
+    if query.mark ~= nil then
+        return moments.share(queries.list_spaces(query), query.mark)
+    elseif query.coverage ~= nil then
         query.coverage:check_unchanged()
     end
     return moments.open(queries.list_spaces(query))

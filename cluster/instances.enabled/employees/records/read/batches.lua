@@ -13,6 +13,7 @@ local long_read_queue = require('records.read.long_read_queue')
 local long_reads = require('records.storage.long_reads')
 local merging = require('records.read.merging')
 local meters = require('records.read.meters')
+local moments = require('records.moments.moments')
 local packing = require('records.read.packing')
 local queries = require('records.read.queries')
 local slices = require('records.storage.slices')
@@ -23,6 +24,7 @@ local batches = {}
 ---@class Batch: ReadCall
 ---@field reads table[]
 ---@field timeout number? Seconds.
+---@field hold number? The seconds for which the gateway can use the mark that reads with `mark = true` get.
 ---@field digests boolean? True to add the digest of each row (read/digested_rows.lua).
 ---@field explain boolean? True to add the plan to each answer.
 
@@ -32,7 +34,7 @@ local MAX_TIMEOUT = 3600
 -- Seconds. If the current pass of the event loop has already taken longer, a batch yields before it reads: see batches.serve().
 local MAX_REPLY_DELAY = 0.3e-3
 
-local BATCH_KEYS = validation.set({'op', 'hash', 'reads', 'consistency', 'bookmark', 'logs', 'timeout', 'digests', 'explain'})
+local BATCH_KEYS = validation.set({'op', 'hash', 'reads', 'consistency', 'bookmark', 'logs', 'timeout', 'hold', 'digests', 'explain'})
 
 ---@param batch Batch
 local function check_batch(batch)
@@ -115,12 +117,21 @@ local function answer_reads(batch, catalog)
             break
         end
         local started_at = clock.monotonic()
+        if read.mark == true then
+            reply.mark = reply.mark or moments.take_mark(catalog, tonumber(batch.hold) or 0)
+            read.mark = reply.mark
+        end
         local query = queries.parse(read.kind, read, catalog)
-        if query.kind == 'page' and not read.omits_positions then
+        local needs_positions = query.kind == 'page' and not read.omits_positions
+        local earlier_positions
+        if needs_positions and query.mark ~= nil and not query.mark:is_present() then
+            earlier_positions = calls.list_earlier_positions(query)
+        elseif needs_positions then
             calls.add_positions(reply.positions, query)
         end
 
         local answer = answer_one(query, batch, deadline_at, answer_options)
+        answer.positions = earlier_positions
         answer.seconds = clock.monotonic() - started_at
         answer_options.max_bytes = answer_options.max_bytes - answer.bytes
         reply.answers[i] = answer

@@ -50,6 +50,17 @@ function calls.add_positions(positions, query)
     end
 end
 
+--- Returns what add_positions() would have added at the mark of a query.
+---@param query Query
+function calls.list_earlier_positions(query)
+    local positions = {}
+    for _, name in ipairs({query.request.space, unpack(query.request.logs or {})}) do
+        local stored_name = query.space.catalog.stored_names[name]
+        positions[name] = stored_name and query.mark:find_position(stored_name)
+    end
+    return setmetatable(positions, {__serialize = 'map'})
+end
+
 local function list_log_ends(catalog, names)
     local numbers = {}
     for i, name in ipairs(names) do

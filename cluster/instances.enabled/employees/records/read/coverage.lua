@@ -58,7 +58,7 @@ function coverage.check_whole(space)
 end
 
 -- `wanted` is the key `buckets` of a request: true or ranges. Without it, the read is of the whole space and has no coverage.
----@param moment Moment? That of a continued read.
+---@param moment Moment|ReadMark|nil That of a read of earlier rows.
 function coverage.parse(space, wanted, moment)
     if wanted == nil then
         return coverage.check_whole(space)
@@ -80,9 +80,14 @@ function Coverage:check_continuation(query)
     end
 end
 
+-- False if a bucket has come or left since the moment of the read.
+function Coverage:is_current()
+    return buckets.readable() == self.readable
+end
+
 -- Raises a reply if a bucket has come or left since the request was parsed.
 function Coverage:check_unchanged()
-    if buckets.readable() ~= self.readable then
+    if not self:is_current() then
         error(BUCKET_MOVED, 0)
     end
 end

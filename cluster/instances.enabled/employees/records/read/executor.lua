@@ -10,6 +10,7 @@ local block_filters = require('records.read.block_filters')
 local blocks = require('records.blocks.blocks')
 local collectors = require('records.read.collectors')
 local cursors = require('records.read.cursors')
+local differences = require('records.moments.differences')
 local filter = require('records.read.filter')
 local groups = require('records.read.groups')
 local leading_values = require('records.read.leading_values')
@@ -387,25 +388,39 @@ function METHODS.count(run, plan)
     return {result = count}
 end
 
--- True if the indexes of the space no longer count the rows of the moment.
-local function has_changed(run)
-    return run.meter:find_changed(run.query.space.indexes[1].handle) ~= nil
+-- Returns the differences that correct a count of the present rows, or nil if the rows must be read.
+local function find_differences(run)
+    local query = run.query
+    if run.meter.moment ~= nil and query.coverage ~= nil and not query.coverage:is_current() then
+        return nil
+    end
+    return differences.find(query.space.indexes[1].handle.space_id, run.meter)
+end
+
+---@param found Difference[]
+local function correct_count(run, count, found)
+    if not count then
+        return nil
+    elseif #found > 0 then
+        count = count + differences.count(found, function(row) return filter.matches(run.query.filter, row, run.meter) end)
+    end
+    return {result = count}
 end
 
 -- Counts all rows of the space. Gives up while len() is slow, because many old MVCC versions of rows remain.
 function METHODS.length(run)
     local query = run.query
     local stored_space = box.space[query.space.name]
-    if has_changed(run) then
+    local found = find_differences(run)
+    if found == nil then
         return nil
     elseif row_versions.are_many(stored_space.index[0]) then
         run.meter.is_slowed = true
         return nil
     elseif query.coverage == nil then
-        return {result = stored_space:len()}
+        return correct_count(run, stored_space:len(), found)
     end
-    local count = query.coverage:count_all()
-    return count and {result = count}
+    return correct_count(run, query.coverage:count_all(), found)
 end
 
 -- For a count or groups of only some buckets of this shard: reads their rows by the bucket index, if these rows are few.
@@ -425,15 +440,15 @@ end
 
 -- Counts by the positions of keys in an index (read/ranks.lua), without reading the rows.
 function METHODS.ranks(run, plan)
-    if has_changed(run) then
+    local found = find_differences(run)
+    if found == nil then
         return nil
     end
     local ranking = ranks.begin(run.query, plan, run.meter)
     if run.query.kind == 'groups' then
-        return groups.count_by_ranks(ranking)
+        return groups.count_by_ranks(ranking, found)
     end
-    local count = ranks.count(ranking)
-    return count and {result = count}
+    return correct_count(run, ranks.count(ranking), found)
 end
 
 -- Skips the offset of a page by positions in an index, and scans from there. If no index can do that, the page is empty and

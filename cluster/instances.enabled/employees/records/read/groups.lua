@@ -9,8 +9,10 @@
 -- yields, and is deferred instead: abandoned, to be repeated as a long read. A 'bounded' read cannot be continued by another call.
 local blocks = require('records.blocks.blocks')
 local derived_columns = require('records.blocks.derived_columns')
+local filter = require('records.read.filter')
 local group_keys = require('records.read.group_keys')
 local hot_loops = require('records.values.hot_loops')
+local indexes = require('records.catalog.indexes')
 local msgpack = require('msgpack')
 local packing = require('records.read.packing')
 local periods = require('records.values.periods')
@@ -72,6 +74,8 @@ local MAX_ROWS = 6e6
 -- Tarantool encodes a reply without a yield, at about 5 microseconds for a group. More groups than this are encoded between yields.
 local MANY_GROUPS = 2000
 local GROUPS_PER_PAUSE = 50
+-- The most comparisons that correct the counts of an index for a moment: about 2 ms.
+local MAX_CORRECTION_STEPS = 20000
 local TOTAL_KINDS = {'sum', 'min', 'max'}
 local NONE = {}
 
@@ -318,23 +322,66 @@ function groups.finish(collection, _, _, last_row)
     return {result = encode_reply(collection), bytes = collection.grouping.bytes, last_row = last_row}
 end
 
+---@alias CountedGroup {row: Tuple, count: integer}
+
+-- Returns the groups of the moment, for those of the present rows.
+---@param ranking Ranking
+---@param counted CountedGroup[]
+---@param found Difference[]
+---@return CountedGroup[]
+local function correct_groups(ranking, counted, found)
+    local path = ranking.path
+    local definition = path.group_width > 0 and indexes.definition_of(path.index.handle, path.group_width)
+    local corrected = {}
+    -- The ranges of a filter can divide a group, whose parts are then neighbors.
+    local function add(row, count, first_candidate)
+        for i = first_candidate, #corrected do
+            if not definition or definition:compare(corrected[i].row, row) == 0 then
+                corrected[i].count = corrected[i].count + count
+                return
+            end
+        end
+        table.insert(corrected, {row = row, count = count})
+    end
+
+    for _, group in ipairs(counted) do
+        add(group.row, group.count, math.max(1, #corrected))
+    end
+    for _, difference in ipairs(found) do
+        if filter.matches(ranking.query.filter, difference.row, ranking.meter) then
+            add(difference.row, difference.sign, 1)
+        end
+    end
+    return corrected
+end
+
 -- Counts the groups by their positions in an index (read/ranks.lua). Returns nil if the rows must be read instead.
 ---@param ranking Ranking
+---@param found Difference[] What has changed since the moment of the read.
 ---@return Outcome?
-function groups.count_by_ranks(ranking)
+function groups.count_by_ranks(ranking, found)
     local query = ranking.query
     -- Another call continues from a key of `query.counting_index`, so counting in any other index must begin and end in this call.
-    local can_continue = ranking.path.index == query.counting_index and ranking.meter.kind ~= 'bounded'
+    local can_continue = ranking.path.index == query.counting_index and ranking.meter.kind ~= 'bounded' and #found == 0
     if query.after ~= nil and not can_continue then
         return nil
     end
 
-    local grouping = group_keys.new(query)
+    local counted = {}
     local is_counted, last_row = ranks.visit_groups(ranking, function(row, count)
-        group_keys.add_counted(grouping, row, count)
+        table.insert(counted, {row = row, count = count})
     end)
-    if not is_counted or (last_row ~= nil and not can_continue) then
+    if not is_counted or (last_row ~= nil and not can_continue) or (#counted + #found) * #found > MAX_CORRECTION_STEPS then
         return nil
+    elseif #found > 0 then
+        counted = correct_groups(ranking, counted, found)
+    end
+
+    local grouping = group_keys.new(query)
+    for _, group in ipairs(counted) do
+        if group.count > 0 then
+            group_keys.add_counted(grouping, group.row, group.count)
+        end
     end
     return {result = encode_groups(grouping, NONE, 1, #grouping.counts), bytes = grouping.bytes, last_row = last_row}
 end

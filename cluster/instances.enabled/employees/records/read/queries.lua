@@ -27,7 +27,8 @@ local queries = {}
 ---@field space table A served space (catalog/served_space.lua).
 ---@field derived DerivedScope? Set if the request has derived fields (read/derived_fields.lua).
 ---@field filter table The compiled filter, including the rule of the caller (read/filter.lua).
----@field moment Moment? Set if the query continues a read, or shares a moment. Otherwise it sees the rows of the time when it is answered.
+---@field moment Moment? Set if the query reads earlier rows. Otherwise it sees the rows of the time when it is answered.
+---@field mark ReadMark? The time of its rows (moments/marks.lua). Without `moment`, its spaces had not changed since then when it was parsed.
 ---@field coverage table? The buckets to read (read/coverage.lua).
 ---@field selection table[]? The fields to send (read/selections.lua).
 ---@field max_bytes integer A page ends with the row that reaches this size. Set by the call.
@@ -51,12 +52,12 @@ local MAX_IDS = 500
 local NONE = {}
 local PAGE_KEYS = {
     'kind', 'space', 'derived', 'access', 'buckets', 'select', 'filter', 'each', 'budget',
-    'order', 'then', 'then_by', 'descending', 'after', 'before', 'limit', 'offset', 'logs', 'omits_positions', 'moment', 'hold',
+    'order', 'then', 'then_by', 'descending', 'after', 'before', 'limit', 'offset', 'logs', 'omits_positions', 'moment', 'hold', 'mark',
 }
 local KEYS_BY_KIND = {
-    rows = validation.set({'kind', 'space', 'derived', 'access', 'buckets', 'select', 'ids'}),
+    rows = validation.set({'kind', 'space', 'derived', 'access', 'buckets', 'select', 'ids', 'mark'}),
     count = validation.set({
-        'kind', 'space', 'derived', 'access', 'buckets', 'filter', 'each', 'budget', 'after', 'groups', 'moment', 'hold',
+        'kind', 'space', 'derived', 'access', 'buckets', 'filter', 'each', 'budget', 'after', 'groups', 'moment', 'hold', 'mark',
     }),
     page = validation.set(PAGE_KEYS),
     merge = validation.set({'merge', unpack(PAGE_KEYS)}),
@@ -191,7 +192,7 @@ local function parse_page_arguments(query, request)
     query.offset = tonumber(request.offset)
 end
 
----@param moment Moment?
+---@param moment Moment|ReadMark|nil
 local function parse(kind, request, catalog, moment)
     local derived = request.derived and derived_fields.parse(catalog, request.derived)
     local space = (derived or catalog):find(request.space) or validation.refuse('the space %s', request.space)
@@ -205,7 +206,6 @@ local function parse(kind, request, catalog, moment)
         space = space,
         derived = derived,
         filter = filter.compile(space, request.filter, is_tested_by_gateway and NONE or request.access),
-        moment = moment,
         coverage = coverage.parse(space, request.buckets, moment),
         selection = selections.parse(space, request.select),
         descending = request.descending == true,
@@ -248,17 +248,34 @@ function queries.list_spaces(query)
     return names
 end
 
+local function parse_at_mark(kind, request, catalog)
+    local mark = moments.find_mark(request.mark)
+    local query
+    if mark:is_present() then
+        query = parse(kind, request, catalog)
+    else
+        query = moments.probe(mark, parse, kind, request, catalog, mark)
+        local names = queries.list_spaces(query)
+        query.moment = mark:has_any_changed(names) and moments.share(names, mark) or nil
+    end
+    query.mark = mark
+    return query
+end
+
 local function parse_at_moment(read_kind, request, catalog)
     local known_keys = KEYS_BY_KIND[read_kind] or validation.refuse('a read of the kind %s', tostring(read_kind))
     -- A merge needs the order of the page whose keys it sorts.
     local kind = read_kind == 'merge' and 'page' or read_kind
     validation.check_keys(request, known_keys, 'a read')
-    if request.moment == nil then
+    if request.mark ~= nil then
+        return parse_at_mark(kind, request, catalog)
+    elseif request.moment == nil then
         return parse(kind, request, catalog)
     end
     local moment = moments.resume(request.moment)
     local query = moments.run(moment, parse, kind, request, catalog, moment)
     moment:require_spaces(queries.list_spaces(query))
+    query.moment = moment
     return query
 end
 

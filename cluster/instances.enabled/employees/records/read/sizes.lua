@@ -6,6 +6,7 @@
 local binary = require('records.values.binary')
 local blocks = require('records.blocks.blocks')
 local cursors = require('records.read.cursors')
+local differences = require('records.moments.differences')
 local paths = require('records.read.paths')
 local ranges = require('records.read.ranges')
 local row_versions = require('records.storage.row_versions')
@@ -66,10 +67,20 @@ end
 local function count_exactly(index, prefix, meter)
     local count = count_prefix(index, prefix, meter)
     local view = meter:find_changed(index.handle)
-    if view ~= nil and view:get_overlay(index.handle, meter):find(binary.pack(prefix)) then
+    local overlay = view and view:get_overlay(index.handle, meter)
+    if not overlay or not overlay:find(binary.pack(prefix)) then
+        return count
+    end
+
+    local is_worth_correcting = count >= FEW_ROWS and count > overlay.size
+    local found = is_worth_correcting and differences.find(index.handle.space_id, meter)
+    if not found then
         return count_by_reading(index, prefix, meter)
     end
-    return count
+    local key = box.tuple.new(binary.pack(prefix))
+    return index.handle:count_luac(binary.pack(prefix)) + differences.count(found, function(row)
+        return overlay.definition:compare_with_key(row, key) == 0
+    end)
 end
 
 --- Returns the exact number of rows in a path, for a value of its parameter.

@@ -1,4 +1,4 @@
--- Answers all reads of a serializable query from one moment (moments/moments.lua): src/records/store/snapshot-reader.ts.
+-- Answers all reads of a serializable query from one moment (moments/moments.lua). Only gateways of protocol 2 ask for that.
 -- The reads have the form and the limits of those that a commit repeats.
 local buckets = require('records.catalog.buckets')
 local calls = require('records.read.calls')

@@ -31,7 +31,7 @@ local STEPS_PER_PAUSE = 32
 ---@param query Query
 local function identify_list(query)
     local request = table.copy(query.request)
-    request.after, request.limit = nil, nil
+    request.after, request.limit, request.mark = nil, nil, nil
     return encode_canonically({request, query.moment.schema_version})
 end
 
