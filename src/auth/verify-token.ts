@@ -1,4 +1,7 @@
 import { errors, jwtVerify, type JWTPayload, type JWTVerifyGetKey, type JWTVerifyOptions } from 'jose';
+import type { Claims } from '../base/claims.js';
+import { asObject } from '../base/json.js';
+import { parseWithLongNumbersAsStrings } from '../records/values/json-numbers.js';
 import type { Algorithm } from './algorithms.js';
 import { AuthenticationUnavailableError, InvalidTokenError } from './errors.js';
 import { OtherIssuerKeyError } from './key-issuers.js';
@@ -66,7 +69,14 @@ export async function verifyToken(
   const expiresAt = Number(exp) * 1_000 + rules.clockToleranceMs;
   const isBeyondDateRange = Number.isNaN(new Date(expiresAt).getTime());
   if (isBeyondDateRange) throw new InvalidTokenError('The token has no valid expiry (exp)');
-  return { subject: sub, expiresAt, claims: payload };
+  return { subject: sub, expiresAt, claims: { ...payload, ...readUnroundedClaims(token) } };
+}
+
+/** Returns the claims with long numbers as strings, or none without such numbers. Rounded, two users could have the same id. */
+function readUnroundedClaims(verifiedToken: string): Claims {
+  const [, encodedPayload = ''] = verifiedToken.split('.');
+  const json = new TextDecoder().decode(Buffer.from(encodedPayload, 'base64url'));
+  return asObject(parseWithLongNumbersAsStrings(json));
 }
 
 /**

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { OperatorError } from '../base/errors.js';
 import { parseJson } from '../base/json.js';
+import { parseWithLongNumbersAsStrings } from '../records/values/json-numbers.js';
 import { describeUnknownPermission } from './permission-names.js';
 import { maxSubjectLength } from './verify-token.js';
 import { isVisitorSubject } from './visitors.js';
@@ -109,5 +110,5 @@ function parseClaimValue(name: string, text: string): unknown {
   }
 
   const changesAsNumber = typeof value === 'number' && String(value) !== text;
-  return changesAsNumber ? text : value;
+  return changesAsNumber ? text : (parseWithLongNumbersAsStrings(text) ?? value);
 }

@@ -10,6 +10,7 @@ import {
   parseAllDocuments,
   visit,
 } from 'yaml';
+import { isExactNumber, isRounded, toCanonicalNumber } from '../records/values/exact-number.js';
 import { getCoreTagName, resolveYamlScalar } from './yaml-scalars.js';
 
 /*
@@ -57,7 +58,7 @@ export function parseTarantoolYaml(source: string): ParsedYaml {
   reportSyntaxErrors(documents, text, report);
   if (problems.length > 0) return { value: undefined, problems };
 
-  convertScalars(document, text);
+  convertScalars(document, text, report);
   reportInvalidAliasesAndKeys(document, report);
   if (problems.length > 0) return { value: undefined, problems };
 
@@ -93,11 +94,14 @@ function reportSyntaxErrors(documents: readonly Document[], text: string, report
 }
 
 /** Replaces the string in each scalar of the document by the value that Tarantool would read. */
-function convertScalars(document: Document, text: string): void {
+function convertScalars(document: Document, text: string, report: ReportProblem): void {
   visit(document, {
-    Scalar(_key, scalar) {
+    Scalar(_key, scalar, ancestors) {
       if (hasAddedLineBreak(scalar, text)) scalar.value = String(scalar.value).replace(/\n$/, '');
+      const written = String(scalar.value);
       scalar.value = resolveYamlScalar(scalar);
+      if (isRoundedUnnoticed(written, scalar.value) && !isInThirdPartySettings(ancestors.filter(isPair)))
+        report(scalar.range?.[0] ?? 0, roundedNumberProblem);
     },
     // `{ a }` and `? a` have no value.
     Pair(_key, pair) {
@@ -105,6 +109,13 @@ function convertScalars(document: Document, text: string): void {
     },
   });
 }
+
+const roundedNumberProblem =
+  'this number would be rounded: put quotes around a decimal, or write a float with fewer digits';
+
+/** True if a long number has become a short one, such as 2.500000000000000001. Integers and decimals refuse only what stays long. */
+const isRoundedUnnoticed = (written: string, value: unknown): boolean =>
+  isExactNumber(value) && toCanonicalNumber(written) !== null && isRounded(written);
 
 /** True for a block scalar that ends a file without a final line break. The library adds that line break; Tarantool does not. */
 function hasAddedLineBreak(scalar: Scalar, text: string): boolean {

@@ -12,7 +12,7 @@ import { toStored, hasType, toStoredFieldValue } from '../records/model/values.j
 import type { Input } from '../records/query/inputs.js';
 import type { MaskedRow } from '../records/store/masks.js';
 import { fieldScalars, getFieldType, isIntegerType } from '../records/values/field-types.js';
-import { printDecimalObject } from '../records/values/exact-number.js';
+import { isUnsafeNumber, printDecimalObject } from '../records/values/exact-number.js';
 import { jsonScalar } from '../records/values/json.js';
 import { bigIntScalar } from '../records/values/scalars.js';
 import { createReadLimitError } from './database/read-budget.js';
@@ -171,6 +171,8 @@ function parseArgument(shape: TypeShape, value: unknown, path: string): unknown 
   return isGeneratedId ? parseSerialId(String(plainValue), path) : plainValue;
 }
 
+const exactScalarNames: ReadonlySet<string> = new Set(['ID', 'BigInt', 'Decimal']);
+
 interface ResultOptions {
   /** Names the value at the start of error messages. */
   readonly path: string;
@@ -212,6 +214,8 @@ export function parseOperationResult(shape: TypeShape, value: unknown, options: 
 
   if (shape.kind === 'filter') throw new TypeError(`${path} cannot be a filter`);
   if (shape.kind === 'scalar' && shape.name === jsonScalar.name) return copyAsJson(value, path);
+  if (isUnsafeNumber(value) && exactScalarNames.has(shape.name))
+    throw new TypeError(`${path} must be a string or a bigint: a number beyond 2^53 may have been rounded`);
   const plain = shape.name === 'Decimal' ? printDecimalObject(value) : value;
   const isValid =
     shape.kind === 'enum' ? shape.names.some((name) => name === value) : fitsScalar(plain, shape.name);

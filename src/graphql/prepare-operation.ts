@@ -23,8 +23,10 @@ import {
 import type { ErrorHandler } from './errors/error-handler.js';
 import { GraphQLHttpError } from './errors/http-error.js';
 import { collectFields, indexFragments } from './execution/collect-fields.js';
+import { planVariables } from './execution/inputs.js';
 import type { OperationPlan } from './execution/plan.js';
 import { createPlanner } from './execution/planner.js';
+import { markInexactVariables, type SentVariables } from './inexact-variables.js';
 import { Introspector, isIntrospection } from './introspection/introspector.js';
 import { createCostCheck } from './limits/cost-check.js';
 import type { CostBudget } from './limits/cost-meter.js';
@@ -38,10 +40,9 @@ import { checkOperationType } from './transport.js';
 import type { TrustedDocuments } from './trusted-documents.js';
 
 /** The parameters of a request, on any transport. */
-export interface OperationRequest {
+export interface OperationRequest extends SentVariables {
   readonly query?: string | null | undefined;
   readonly operationName?: string | null | undefined;
-  readonly variables?: Readonly<Record<string, unknown>> | null | undefined;
   readonly extensions?: Readonly<Record<string, unknown>> | null | undefined;
 }
 
@@ -133,6 +134,17 @@ export function createOperationPreparer(
     const { document } = parsed;
     const operation = getOperationAST(document, operationName);
     if (operation == null) return [createUnknownOperationError(operationName)];
+
+    const marked = markInexactVariables(schema, operation, request);
+    if (marked !== null) {
+      const { errors } = planVariables(schema, operation)(marked, {
+        hideSuggestions: hidesSuggestions(options),
+      });
+      if (errors !== undefined) {
+        handleErrors(errors, { tracker, identity, document, operationName, variables: marked });
+        return errors;
+      }
+    }
     return { document, operation, variables, extensions };
   }
 

@@ -7,6 +7,7 @@ import { errorCodes, type ErrorCode } from '../graphql/errors/error-codes.js';
 import type { OperationRequest } from '../graphql/prepare-operation.js';
 import type { OperationTransport } from '../graphql/transport.js';
 import { isObject, parseJson } from '../base/json.js';
+import { getUnroundedPart, parseUnrounded } from '../records/values/json-numbers.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 
 /** Rejects an HTTP request before any GraphQL operation runs. The response has `status`, and a GraphQL error. */
@@ -30,7 +31,7 @@ export function buildErrorBody(code: ErrorCode, message: string, details: object
 }
 
 /** The parameters of a GraphQL request, before their types are checked. */
-type RawParameters = Readonly<Record<keyof OperationRequest, unknown>>;
+type RawParameters = Readonly<Record<'query' | 'operationName' | 'variables' | 'extensions', unknown>>;
 
 /** Replaces null and the empty string with undefined, because many clients send them for unused parameters. */
 export function dropEmptyParameters(parameters: Partial<RawParameters>): RawParameters {
@@ -48,8 +49,14 @@ const emptyToUndefined = (value: unknown): unknown => (value === null || value =
  * Parses the operation in the body of a POST or the URL of a GET.
  * @throws HttpRequestError
  */
-export function parseOperationRequest({ method, url, body }: FastifyRequest): OperationRequest {
-  const parameters = method === 'GET' ? parseUrlParameters(url) : body;
+export function parseOperationRequest({
+  method,
+  url,
+  body,
+  unroundedBody,
+}: FastifyRequest): OperationRequest {
+  const urlParameters = method === 'GET' ? parseUrlParameters(url) : null;
+  const parameters = urlParameters ?? body;
   if (Array.isArray(parameters)) {
     // A batch would count as one operation in the rate limit.
     throw createBadRequestError('Batched operations are not supported: the body must be a JSON object');
@@ -67,7 +74,10 @@ export function parseOperationRequest({ method, url, body }: FastifyRequest): Op
     throw createBadRequestError('variables must be an object');
   if (extensions !== undefined && !isObject(extensions))
     throw createBadRequestError('extensions must be an object');
-  return { query, operationName, variables, extensions };
+
+  const unroundedVariables =
+    urlParameters === null ? getUnroundedPart(unroundedBody, 'variables') : urlParameters.unroundedVariables;
+  return { query, operationName, variables, unroundedVariables, extensions };
 }
 
 const missingQueryMessage =
@@ -111,13 +121,14 @@ export function getQueryString(url: string): string {
   return start === -1 ? '' : url.slice(start);
 }
 
-function parseUrlParameters(url: string): Partial<RawParameters> {
+function parseUrlParameters(url: string): RawParameters & { readonly unroundedVariables: unknown } {
   checkUrlEncoding(url);
   const parameters = new URLSearchParams(getQueryString(url));
   return {
     query: readSingleParameter(parameters, 'query'),
     operationName: readSingleParameter(parameters, 'operationName'),
     variables: readJsonParameter(parameters, 'variables'),
+    unroundedVariables: parseUnrounded(parameters.get('variables') ?? ''),
     extensions: readJsonParameter(parameters, 'extensions'),
   };
 }

@@ -1,8 +1,16 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { brotliDecompress, gunzip, inflate, type ZlibOptions } from 'node:zlib';
 import type { FastifyBodyParser, FastifyInstance } from 'fastify';
+import { parseUnrounded } from '../records/values/json-numbers.js';
 import { decodeMessage, findCharset } from './decode-text.js';
 import { HttpRequestError, createBadRequestError } from './operation-request.js';
+
+declare module 'fastify' {
+  interface FastifyRequest {
+    /** The result of `parseUnrounded` for the body. */
+    unroundedBody: unknown;
+  }
+}
 
 type Decompress = (
   bytes: Buffer,
@@ -17,6 +25,9 @@ const decompressorsByEncoding: ReadonlyMap<string, Decompress> = new Map<string,
   ['br', brotliDecompress],
 ]);
 
+/** The parser of Fastify skips this character, and `JSON.parse` does not. */
+const byteOrderMark = /^\uFEFF/;
+
 /** Matches media types such as `application/graphql+json`. */
 const jsonSuffixMediaType = /^application\/[\w.-]+\+json/;
 
@@ -26,6 +37,7 @@ const jsonSuffixMediaType = /^application\/[\w.-]+\+json/;
  */
 export function addJsonBodyParser(app: FastifyInstance, { maxBytes }: { readonly maxBytes: number }): void {
   const parseBody = createBodyParser(app, maxBytes);
+  app.decorateRequest('unroundedBody', undefined);
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('application/json', { parseAs: 'buffer' }, parseBody);
   app.addContentTypeParser(jsonSuffixMediaType, { parseAs: 'buffer' }, parseBody);
@@ -50,7 +62,10 @@ function createBodyParser(app: FastifyInstance, maxBytes: number): FastifyBodyPa
     function decodeAndParse(bytes: Buffer): void {
       const decoded = decodeMessage(bytes, findCharset(contentType));
       if (typeof decoded === 'string') {
-        void parseJson(request, decoded, done);
+        void parseJson(request, decoded, (error, parsed: unknown) => {
+          if (error === null) request.unroundedBody = parseUnrounded(decoded.replace(byteOrderMark, ''));
+          done(error, parsed);
+        });
         return;
       }
       const message = `The body ${decoded.problem}`;

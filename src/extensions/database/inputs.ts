@@ -11,8 +11,9 @@ import { listFilterKeys, getKeyAsIdField, type FilterKey } from '../../records/q
 import { listFieldOperators, type RowFilter } from '../../records/query/filter.js';
 import type { Input } from '../../records/query/inputs.js';
 import { filterLimits, parseFilterOfCode } from '../../records/query/parse-filter.js';
-import { printDecimalObject } from '../../records/values/exact-number.js';
-import { getFieldType } from '../../records/values/field-types.js';
+import { isUnsafeNumber, printDecimalObject } from '../../records/values/exact-number.js';
+import { fieldTypes, getFieldType, isFloat } from '../../records/values/field-types.js';
+import { isKeptAsString } from '../../records/values/json-numbers.js';
 import { isAcceptedBy } from '../../records/values/scalars.js';
 import { toPlainValue } from '../values.js';
 
@@ -85,8 +86,9 @@ function checkFieldNamesAndTypes(space: Space, row: Input): void {
     if (value == null) continue;
     assertAwaited(value, field.graphqlName);
     const { scalar } = getFieldType(field);
-    if (isAcceptedBy(scalar, toPlainValue(value))) continue;
     const path = `${space.names.one}.${field.graphqlName}`;
+    assertNotRounded(value, field, path);
+    if (isAcceptedBy(scalar, toPlainValue(value))) continue;
     throw new BadInputError(path, `must be of type ${scalar.name}${suggestFormat(field, value)}`);
   }
 }
@@ -99,16 +101,27 @@ function suggestFormat(field: SpaceField, value: unknown): string {
   return '';
 }
 
-/** Returns the values of a row with strings in place of decimal objects. */
-export function withPrintedDecimals(space: Space, given: Input): Input {
+/** Returns the values of a row with strings in place of decimal objects, and with floats in place of the long numbers of a route's JSON. */
+export function withConvertedNumbers(space: Space, given: Input): Input {
   let result = given;
   for (const { type, graphqlName } of space.fields) {
-    if (type !== 'decimal') continue;
     const value = asObject(given)[graphqlName];
-    if (typeof value === 'object' && value !== null)
+    if (type === 'decimal' && typeof value === 'object' && value !== null)
       result = { ...result, [graphqlName]: printDecimalObject(value) };
+    else if (typeof value === 'string' && isFloat(type) && isKeptAsString(value))
+      result = { ...result, [graphqlName]: Number(value) };
   }
   return result;
+}
+
+/** Throws for a number that can be the rounded form of another id or integer. */
+function assertNotRounded(value: unknown, { type }: SpaceField, path: string): void {
+  const isExactType = !isFloat(type) && !fieldTypes[type].isUnordered;
+  if (isUnsafeNumber(value) && isExactType)
+    throw new BadInputError(
+      path,
+      'must be sent as a string: a number with so many digits may have been rounded',
+    );
 }
 
 /** Parses an id that an operation has passed. @throws BadInputError */
@@ -118,6 +131,8 @@ export function parsePassedId(space: Space, id: unknown): Id {
   // For a string key, a missing id would become the valid id "undefined". If the ids are generated numbers, `parseId`
   // refuses a missing id itself.
   if (id == null && !hasSerialIds(space)) throw new BadInputError(path, 'must not be null');
+  const parts = Array.isArray(id) ? id : [id];
+  for (const [index, field] of space.key.entries()) assertNotRounded(parts[index], field, path);
   return parseId(space, formatId(id), path);
 }
 
@@ -229,6 +244,8 @@ function checkConditions(conditions: unknown, field: SpaceField): void {
   for (const [operator, operand] of Object.entries(conditions)) {
     assertAwaited(operand, `${field.graphqlName}.${operator}`);
     if (operand == null) throw createMissingValueError(`${field.graphqlName}.${operator}`);
+    for (const value of [operand].flat())
+      assertNotRounded(value, field, `filter.${field.graphqlName}.${operator}`);
   }
 }
 

@@ -25,7 +25,7 @@ import {
   checkNewRow,
   checkValuesForRow,
   parsePassedId,
-  withPrintedDecimals,
+  withConvertedNumbers,
 } from './inputs.js';
 import { withPresentProperties } from './plain-rows.js';
 import { parseRefusalHandler, type RefusalHandler } from './refused-writes.js';
@@ -90,7 +90,7 @@ export function createWriteMethods(space: Space, queue: StepQueue) {
 }
 
 const normalizeValues = (space: Space, given: Input): Input =>
-  withPrintedDecimals(space, withPresentProperties(space, given));
+  withConvertedNumbers(space, withPresentProperties(space, given));
 
 const toWritableValues = (space: Space, given: Input): Input =>
   withoutCopiedDerived(space, normalizeValues(space, given));

@@ -2,6 +2,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { FirstAttemptFailedError } from '../../records/model/errors.js';
 import type { Input } from '../../records/query/inputs.js';
 import { KeyUnusedError, type CodeWrite, type Write } from '../../records/query/write.js';
+import { parseWithLongNumbersAsStrings } from '../../records/values/json-numbers.js';
 import {
   callWithDeadline,
   createCallContext,
@@ -106,6 +107,12 @@ function describeRequest({ route, request, context }: RouteCall): Input {
   };
 }
 
+/** Like `JSON.parse`, but rounds no id and no decimal on its way to `db`. */
+function parseJsonBody(text: string): unknown {
+  const value: unknown = JSON.parse(text);
+  return parseWithLongNumbersAsStrings(text) ?? value;
+}
+
 /** Makes a request and its clones report a body that cannot be parsed as a mistake of the client. Returns the request. */
 function blameClientForBody(request: Request): Request {
   const guard = (parse: () => Promise<unknown>, message: string) => () => {
@@ -115,9 +122,10 @@ function blameClientForBody(request: Request): Request {
       throw new OperationError('BAD_REQUEST', message);
     });
   };
+  const readText = request.text.bind(request);
   const clone = request.clone.bind(request);
   return Object.assign(request, {
-    json: guard(request.json.bind(request), 'The body is not JSON'),
+    json: guard(async () => parseJsonBody(await readText()), 'The body is not JSON'),
     formData: guard(
       request.formData.bind(request),
       'The body is not a form: send application/x-www-form-urlencoded or multipart/form-data',

@@ -23,6 +23,7 @@ import {
   createRequiredInputError,
   type InputError,
 } from '../../base/errors.js';
+import { InexactNumber } from '../../records/values/exact-number.js';
 import { coerceDefault } from '../execution/default-values.js';
 
 type Values = Readonly<Record<string, unknown>>;
@@ -185,7 +186,7 @@ export class ArgumentCoercion {
       if ('value' in input) return type.coerceInputValue(input.value);
       // Only `JSON` has literals with variables inside, and lacks `coerceInputLiteral`.
       if (type.coerceInputLiteral) return type.coerceInputLiteral(replaceVariables(input.node));
-      return type.coerceInputValue(valueFromASTUntyped(input.node, this.#options.variables));
+      return type.parseLiteral(input.node, this.#options.variables);
     } catch (error) {
       const value = 'node' in input ? valueFromASTUntyped(input.node) : input.value;
       return this.#reportInvalid(path, this.#explainInvalidLeaf(type, value, error));
@@ -208,7 +209,8 @@ export class ArgumentCoercion {
 
     // The gateway's exact numeric scalars throw this message for a number that may have lost digits.
     const message = getErrorMessage(error);
-    if (message.startsWith(`${type.name} must be text here`)) {
+    const isInexactId = type.name === 'ID' && value instanceof InexactNumber;
+    if (isInexactId || message.startsWith(`${type.name} must be text here`)) {
       return 'must be sent as a string: a number with so many digits may have been rounded';
     }
 

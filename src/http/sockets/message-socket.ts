@@ -1,6 +1,7 @@
 import type { Writable } from 'node:stream';
 import type { RawData, WebSocket } from 'ws';
 import { isObject, parseJson } from '../../base/json.js';
+import { canHaveLongNumbers, getUnroundedPart, parseUnrounded } from '../../records/values/json-numbers.js';
 import { decodeMessage } from '../decode-text.js';
 import { dropEmptyParameters } from '../operation-request.js';
 import { SocketWriteBatcher } from './socket-write-batcher.js';
@@ -45,7 +46,7 @@ export function createMessageSocket(
     // `ws` passes each message as one buffer. It validates only text messages, but some clients send JSON as binary.
     const text = Buffer.isBuffer(data) ? decodeMessage(data) : null;
     if (typeof text !== 'string') socket.close(invalidDataCloseCode, 'Messages must be UTF-8');
-    else void handle(normalizeMessage(text)).catch(onError);
+    else void Promise.try(() => handle(normalizeMessage(text))).catch(onError);
   }
 
   return {
@@ -59,11 +60,12 @@ export function createMessageSocket(
 
 /**
  * Removes empty optional parameters, such as `"variables": ""`, from a message that starts an operation. The library
- * graphql-ws would close the socket for them. Other messages are returned unchanged.
+ * graphql-ws would close the socket for them. Adds `unroundedVariables`, because the library passes on only parsed messages.
+ * Other messages are returned unchanged.
  */
 function normalizeMessage(text: string): string {
-  // Few messages contain an empty string, so few are parsed both here and by the library.
-  if (!text.includes('""')) return text;
+  // Few messages contain an empty string or a long number, so few are parsed both here and by the library.
+  if (!text.includes('""') && !canHaveLongNumbers(text)) return text;
 
   const message = parseJson(text);
   if (!isObject(message)) return text;
@@ -72,7 +74,8 @@ function normalizeMessage(text: string): string {
   const startsOperation = type === 'subscribe' || type === 'start';
   if (!startsOperation || !isObject(payload)) return text;
 
+  const unroundedVariables = getUnroundedPart(getUnroundedPart(parseUnrounded(text), 'payload'), 'variables');
   // The library requires `query`, even if it is empty.
-  const parameters = { ...dropEmptyParameters(payload), query: payload['query'] };
+  const parameters = { ...dropEmptyParameters(payload), query: payload['query'], unroundedVariables };
   return JSON.stringify({ ...message, payload: parameters });
 }

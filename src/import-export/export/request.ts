@@ -5,6 +5,7 @@ import { parseJson } from '../../base/json.js';
 import { parsePageRequest, type ConnectionRequest } from '../../records/api/page.js';
 import { findFieldByAnyName, toFormerField } from '../../records/model/former-names.js';
 import type { SpaceField } from '../../records/model/space.js';
+import { markInexactNumbers, parseUnrounded } from '../../records/values/json-numbers.js';
 import type { FileJob } from '../file-job.js';
 
 /** The options of an export, as parameters of the URL and as flags of the command. */
@@ -22,9 +23,13 @@ export function parseExportQuery(job: FileJob): ConnectionRequest {
   const queryName = space.names.many;
   job.require(`Query.${queryName}`);
 
-  const variables = parseExportVariables(job);
-  const givenArguments = Object.keys(variables).map(createVariableArgument);
   const declaredArguments = schema.getQueryType()?.getFields()[queryName]?.args ?? [];
+  const variables = parseExportVariables(job);
+  const filterType = declaredArguments.find(({ name }) => name === 'filter')?.type;
+  const unroundedFilter = parseUnrounded(job.parameters.get('filter') ?? '');
+  if (filterType !== undefined)
+    variables.filter = markInexactNumbers(variables.filter, unroundedFilter, filterType);
+  const givenArguments = Object.keys(variables).map(createVariableArgument);
 
   const coercion = new ArgumentCoercion({ definitions: [], variables, hideSuggestions: true });
   const values = coercion.coerce(declaredArguments, givenArguments);

@@ -1,11 +1,11 @@
 import { parseDigits } from '../../base/digits.js';
 import { parseLocalizedNumber } from '../../base/localized-numbers.js';
 import type { SpaceField } from '../../records/model/space.js';
-import { toCanonicalNumber } from '../../records/values/exact-number.js';
+import { isRounded, toCanonicalNumber } from '../../records/values/exact-number.js';
 import { fieldTypes } from '../../records/values/field-types.js';
 import { askUnlessSkipped, type CellParser, type CellSettings } from './cell-settings.js';
 import { ColumnConvention } from './convention.js';
-import { explainRoundedFloat, isRounded } from './rounded-numbers.js';
+import { explainRoundedFloat } from './rounded-numbers.js';
 import { CellMistake, readChoices } from './row-file.js';
 
 /*

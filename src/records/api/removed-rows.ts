@@ -1,12 +1,20 @@
 import { notInRows } from '../model/derived.js';
 import { InvalidStoredValueError } from '../model/errors.js';
 import { fitsDeclaredType, readOutputValue, Row } from '../model/row.js';
-import { findSpace, isDerived, type Derivation, type Space, type SpaceField } from '../model/space.js';
+import {
+  findSpace,
+  isDerived,
+  isNumeric,
+  type Derivation,
+  type Space,
+  type SpaceField,
+} from '../model/space.js';
 import { chooseProjection } from '../query/projection.js';
 import type { ReadMode } from '../query/read-mode.js';
 import { createRowRead } from '../query/read.js';
 import type { MaskedRow } from '../store/masks.js';
 import type { Store } from '../store/store.js';
+import { isUnsafeNumber, toCanonicalNumber } from '../values/exact-number.js';
 import {
   addExact,
   divideExact,
@@ -18,7 +26,7 @@ import {
   roundToScale,
   subtractExact,
 } from '../values/exact-sum.js';
-import { getFieldType } from '../values/field-types.js';
+import { getFieldType, isFloat } from '../values/field-types.js';
 import { isAcceptedBy } from '../values/scalars.js';
 
 /*
@@ -98,7 +106,13 @@ function calculate(field: SpaceField, operator: Operator, terms: readonly unknow
   if (field.type === 'double') return terms.map(Number).reduce(operator.float);
 
   const numbers = terms.map((term) => toExact(field, term));
-  return formatExact(numbers.reduce((a, b) => roundToDigits(operator.exact(a, b), maxDigits)));
+  const exact = numbers.reduce(operator.exact);
+  // A step is rounded to the scale of its field afterwards.
+  if (field.index === notInRows) return formatExact(exact);
+
+  const shortened = roundToDigits(exact, maxDigits);
+  if (subtractExact(exact, shortened).amount !== 0n) throw new InvalidStoredValueError(field);
+  return formatExact(shortened);
 }
 
 function divide(field: SpaceField, [dividend, divisor]: readonly unknown[]): number | string | null {
@@ -114,14 +128,27 @@ function toExact(field: SpaceField, value: unknown): ExactDecimal {
   return number;
 }
 
-/** Returns the value under the keys, or null if it does not have the type of the field. */
+/** Returns the value under the keys, or null if it has another type. Throws for a number that does not fit the field. */
 function pickJsonPart(field: SpaceField, json: unknown, keys: readonly string[]): unknown {
   let value = json;
   for (const key of keys) {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return null;
     value = Object.getOwnPropertyDescriptor(value, key)?.value;
   }
+  if (isNumeric(field)) return convertJsonNumber(value, field);
   const { scalar } = getFieldType(field);
   const hasFieldType = fitsDeclaredType(value, field) && isAcceptedBy(scalar, value);
   return hasFieldType ? scalar.parseValue(value) : null;
+}
+
+/** Like values/json_numbers.lua. */
+function convertJsonNumber(value: unknown, field: SpaceField): unknown {
+  if (typeof value !== 'number' && typeof value !== 'string') return null;
+  if (field.type === 'decimal') return toCanonicalNumber(String(value));
+
+  const isLongInteger = /^-?\d+$/.test(String(value)) && isUnsafeNumber(Number(value));
+  if (typeof value === 'string' && !isLongInteger) return null;
+  if (isFloat(field.type)) return Number(value);
+  if (!fitsDeclaredType(value, field)) throw new InvalidStoredValueError(field);
+  return value;
 }

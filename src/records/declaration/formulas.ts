@@ -159,8 +159,8 @@ function parseFrom(
   const related = enterSpace(relation.space, context);
   if (rest.length > 1) {
     const formula = parseFrom(rest, { ...options, depth: options.depth + 1 }, related);
-    // The same key of a JSON field can be read with several types.
-    const operandName = `${rest.join('.')} as ${options.collation ?? formula.valueType.type}`;
+    // The same key of a JSON field can be read with several types. The messages of a node have the last word of the name.
+    const operandName = `${options.collation ?? formula.valueType.type} of ${rest.join('.')}`;
     return createLookup(relation, createDerivedField(formula, { name: operandName, index: notInRows }));
   }
   const operand = requireField(rest.join(), related);

@@ -123,6 +123,54 @@ export function isExactNumber(value: unknown): value is number {
   return Math.abs(value) <= Number.MAX_SAFE_INTEGER && Number(value.toPrecision(15)) === value;
 }
 
+/** True for a float beyond 2^53, which can be the rounded form of several integers. */
+export const isUnsafeNumber = (value: unknown): value is number =>
+  typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER;
+
+/** True if a number in the notation of JavaScript has another value after it is parsed and printed. */
+export function isChangedByParsing(number: string): boolean {
+  const printed = String(Number(number));
+  return printed !== number && compareExactly(number, printed) !== 0;
+}
+
+/** True for a number in plain digits that parsing changes. With a point or an exponent, a number in a JSON value is a float. */
+export const isRoundedInteger = (number: string): boolean =>
+  /^-?\d+$/.test(number) && isChangedByParsing(number);
+
+/** Matches a number that has more than 15 digits, or an exponent. A float holds all other numbers. */
+const longNumberPattern = /[\d.]{16}|e/i;
+
+/** The limit of `toPrecision`. */
+const maxPrecision = 100;
+
+function countDigits(number: string): number {
+  const [mantissa = ''] = number.split(/e/i);
+  return mantissa.replaceAll(/\D/g, '').replace(/^0+/, '').length;
+}
+
+/** True if no float has the digits of a number in the notation of JavaScript. */
+export function isRounded(number: string): boolean {
+  if (!longNumberPattern.test(number)) return false;
+  const float = Number(number);
+  if (!Number.isFinite(float) || !isChangedByParsing(number)) return false;
+  // Many programs print a float with more digits than it needs, such as 0.10000000000000001.
+  return compareExactly(number, float.toPrecision(Math.min(countDigits(number), maxPrecision))) !== 0;
+}
+
+/** Takes the place of an input number that its type would not get exactly, so that the scalar refuses it. */
+export class InexactNumber {
+  readonly #text: string;
+
+  constructor(text: string) {
+    this.#text = text;
+  }
+
+  /** Returns the number as it was sent. The messages of graphql-js quote this result. */
+  toJSON(): string {
+    return this.#text;
+  }
+}
+
 /** Returns the text of an object that prints as a number, such as a value of decimal.js. Returns any other value unchanged. */
 export function printDecimalObject(value: unknown): unknown {
   // A list of one number prints as that number too.

@@ -1,4 +1,5 @@
-import { GraphQLError, GraphQLScalarType, valueFromASTUntyped, type ValueNode } from 'graphql';
+import { GraphQLError, GraphQLScalarType, Kind, valueFromASTUntyped, type ValueNode } from 'graphql';
+import { InexactNumber, isRoundedInteger } from './exact-number.js';
 import { loneSurrogate } from './texts.js';
 
 /* The GraphQL scalar `JSON`. It rejects values that Tarantool would not store unchanged. */
@@ -10,11 +11,16 @@ const maxDepth = 100;
 const isLongInteger = (value: number): boolean =>
   Math.abs(value) >= 2 ** 53 && value >= -(2 ** 63) && value <= 2 ** 64;
 
+const longIntegerProblem = 'must give integers beyond 2^53 as strings';
+const infinityProblem = 'must have finite numbers only';
+
 /** Returns why a value would not be stored as it is, or null. */
 function findProblem(value: unknown, depth: number): string | null {
+  if (value instanceof InexactNumber)
+    return isRoundedInteger(value.toJSON()) ? longIntegerProblem : infinityProblem;
   if (typeof value === 'number') {
-    if (isLongInteger(value)) return 'must give integers beyond 2^53 as strings';
-    return Number.isFinite(value) ? null : 'must have finite numbers only';
+    if (isLongInteger(value)) return longIntegerProblem;
+    return Number.isFinite(value) ? null : infinityProblem;
   }
   if (typeof value === 'string')
     return loneSurrogate.test(value) ? 'must not contain half of a surrogate pair' : null;
@@ -36,12 +42,24 @@ function parseValue(value: unknown, nodes: ValueNode | null = null): unknown {
   return value;
 }
 
+function hasRoundedInteger(node: ValueNode): boolean {
+  if (node.kind === Kind.LIST) return node.values.some(hasRoundedInteger);
+  if (node.kind === Kind.OBJECT) return node.fields.some(({ value }) => hasRoundedInteger(value));
+  return node.kind === Kind.INT && isRoundedInteger(node.value);
+}
+
+/** Parses a literal, which can have variables inside. @throws GraphQLError */
+function parseJsonLiteral(node: ValueNode, variables?: Readonly<Record<string, unknown>> | null): unknown {
+  if (hasRoundedInteger(node)) throw new GraphQLError(`JSON ${longIntegerProblem}`, { nodes: node });
+  return parseValue(valueFromASTUntyped(node, variables), node);
+}
+
 export const jsonScalar = new GraphQLScalarType({
   name: 'JSON',
   description: 'A JSON value, not a string that contains JSON. Integers beyond 2^53 are strings.',
   parseValue: (value) => parseValue(value),
   // With `coerceInputLiteral`, graphql-js would first turn the variables inside into literals, whose keys must be GraphQL names.
-  parseLiteral: (node, variables) => parseValue(valueFromASTUntyped(node, variables), node),
+  parseLiteral: parseJsonLiteral,
 });
 
 const quoteLongInteger = (token: string): string =>

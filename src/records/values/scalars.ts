@@ -8,7 +8,7 @@ import {
   type GraphQLLeafType,
   type ValueNode,
 } from 'graphql';
-import { isExactNumber, toCanonicalNumber } from './exact-number.js';
+import { InexactNumber, isExactNumber, toCanonicalNumber } from './exact-number.js';
 
 /* The GraphQL scalars `BigInt`, `Decimal` and `Base64`, whose values are strings in JSON. */
 
@@ -44,6 +44,8 @@ function createNumberScalar({ name, description, rule, parse }: NumberScalarOpti
   };
 
   const parseValue = (value: unknown): string => {
+    if (value instanceof InexactNumber)
+      throw new GraphQLError(`${name} must be text here: the number has too many digits`);
     if (Number.isFinite(value) && !isExactNumber(value))
       throw new GraphQLError(`${name} must be text here: the number ${String(value)} may have been rounded`);
     const isStringOrNumber =

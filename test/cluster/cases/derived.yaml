@@ -378,13 +378,14 @@ cases:
   an overflow fails an order, and has the declared name:
     request: '{ ratios(orderBy: { field: PER }) { nodes { id } } }'
     errors: [{ code: LIMIT_EXCEEDED, message: 'The derived field per of row 2 of ratios' }]
-  a tiny amount is rounded, and fails no sum or product:
+  a tiny amount fails only its sum and its product:
     claims: *ann
-    request: '{ coffer(id: 1) { total } coffers(filter: { id: { lt: 4 }, square: { eq: "0" } }) { nodes { id } } }'
-    data: { coffer: { total: '100.0000000000000000000000000000000000' }, coffers: { nodes: [{ id: '3' }] } }
+    request: '{ a: coffer(id: 1) { total square } b: coffer(id: 2) { total } c: coffer(id: 3) { square } }'
+    data: { a: { total: null, square: '1' }, b: { total: '0' }, c: { square: null } }
+    errors: [{ code: LIMIT_EXCEEDED, path: [a, total] }, { code: LIMIT_EXCEEDED, path: [c, square] }]
   an overflow names its row:
     - claims: *ann
-      request: '{ coffers { nodes { total } } }'
+      request: '{ coffers(filter: { id: { gt: 1 } }) { nodes { total } } }'
       errors:
         [
           {
@@ -393,7 +394,7 @@ cases:
           },
         ]
     - claims: *ann
-      request: '{ coffers(first: 5) { nodes { square } } }'
+      request: '{ coffers(filter: { id: { in: [4, 5] } }) { nodes { square } } }'
       errors:
         [
           {

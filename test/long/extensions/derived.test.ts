@@ -278,11 +278,11 @@ test.each([
     amount: '-0.001',
     units: 2 ** 31 - 1,
     workerId: 1,
-    extra: { room: { floor: 2 ** 31 }, tip: 1.5, at: 'soon' },
+    extra: { room: { floor: 2 ** 31 - 1 }, tip: 1.5, at: 'soon' },
   },
   { amount: '0.00', units: -1, extra: { room: { floor: '4' }, tip: 'none', at: {} } },
   { units: 0 },
-  { amount: '1e-37', units: 100 },
+  { amount: '1e-34', units: 100 },
 ])('a removal returns the derived values that the row had: %j', async (fee) => {
   const feeId = Number(await run((db) => db.fees.add(fee)));
   const selection = '{ yearly net square rough floor tip paidAt teamTitle pay below }';

@@ -1,3 +1,5 @@
+import { parseJson } from '../../../src/base/json.js';
+import { isRoundedInteger } from '../../../src/records/values/exact-number.js';
 import type { FieldDescription } from '../../spaces.js';
 import type { CellValue } from '../graphql/records.js';
 import { type DateText, readDate, readTime } from './date-text.js';
@@ -72,12 +74,22 @@ function parseGeneratedId(text: string): string | null {
   return match?.[1] ?? null;
 }
 
+/** Matches a JSON string or number. Strings are matched whole, so that digits inside them are not mistaken for numbers. */
+const stringOrNumberToken = /"[^"\\]*(?:\\.[^"\\]*)*"|[\d.e+-]+/gi;
+
+/** Returns the first integer of a JSON text that the browser would round before the gateway could refuse it. */
+const findRoundedInteger = (json: string): string | undefined =>
+  json.match(stringOrNumberToken)?.find(isRoundedInteger);
+
 function compactJson(text: string): string | null {
-  try {
-    return JSON.stringify(JSON.parse(text));
-  } catch {
-    return null;
-  }
+  const value = parseJson(text);
+  return value === undefined || findRoundedInteger(text) !== undefined ? null : JSON.stringify(value);
+}
+
+function explainJson(text: string): string {
+  const integer = parseJson(text) === undefined ? undefined : findRoundedInteger(text);
+  if (integer !== undefined) return `Put ${integer} in quotes, or it would be rounded.`;
+  return 'Must be JSON, such as {"size": 2} or "a string".';
 }
 
 const inputKinds: Readonly<Record<FieldDescription['input'], InputKind>> = {
@@ -90,7 +102,7 @@ const inputKinds: Readonly<Record<FieldDescription['input'], InputKind>> = {
     control: 'lines',
     operator: 'eq',
     parse: compactJson,
-    problem: () => 'Must be JSON, such as {"size": 2} or "a string".',
+    problem: explainJson,
   },
   boolean: {
     control: 'choice',

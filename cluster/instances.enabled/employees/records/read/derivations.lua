@@ -1,7 +1,6 @@
 -- The kinds of derived fields (read/derived_fields.lua). Each function here gives a new field its type and its `derivation`, from
 -- a definition in the request: docs/protocol.md#derived-fields.
 local arithmetic = require('records.values.arithmetic')
-local bit = require('bit')
 local block_filters = require('records.read.block_filters')
 local blocks = require('records.blocks.blocks')
 local collated_fields = require('records.catalog.collated_fields')
@@ -10,6 +9,7 @@ local derived_columns = require('records.blocks.derived_columns')
 local ffi = require('ffi')
 local filter = require('records.read.filter')
 local hot_loops = require('records.values.hot_loops')
+local json_numbers = require('records.values.json_numbers')
 local related_totals = require('records.read.related_totals')
 local relations = require('records.read.relations')
 local row_values = require('records.values.row_values')
@@ -134,19 +134,20 @@ function derivations.visible(field, definition, space)
     end
 end
 
--- Returns a part of a JSON value as a value of a type, or nil if it has another type.
-local function parse_json_part(field_type, value)
+-- Returns a part of a JSON value as a value of the type of `field`, or nil if it has another type. Raises for a number that does not fit.
+local function parse_json_part(space, field, row, value)
+    local field_type = field.type
     if value == nil or type(value) == 'table' then
         return nil
-    elseif field_type.number_kind == 'integer' then
-        local fits_int = type(value) == 'number' and value == bit.tobit(value)
-        return fits_int and field_type.has(value) and value or nil
-    elseif field_type.number_kind == 'float' then
-        return field_type.has(value) and tonumber(value) or nil
+    elseif field_type.number_kind ~= nil then
+        if not json_numbers.is_number(value, field_type) then
+            return nil
+        end
+        return json_numbers.convert(value, field_type) or arithmetic.refuse(space, field, row)
     elseif type(value) == 'cdata' and field_type.has(value) then
         return value
     end
-    -- JSON has no decimals, times and UUIDs, so clients store them as strings or numbers.
+    -- JSON has no times and UUIDs, so clients store them as strings.
     return (field_type.parse(value))
 end
 
@@ -170,7 +171,7 @@ function derivations.json(field, definition, space)
             end
             value = value[key]
         end
-        return parse_json_part(field.type, value)
+        return parse_json_part(space, field, row, value)
     end
 end
 
@@ -191,6 +192,11 @@ local function define_arithmetic(field, definition, space)
     local terms = {}
     for i, term in ipairs(definition.terms) do
         terms[i] = compile_term(term, field, space)
+    end
+    local dividend = definition.kind == 'divide' and definition.terms[1].field
+    if dividend then
+        -- The sum of an average.
+        arithmetic.allow_rounding(find_operand(space, dividend), 0)
     end
 
     function field.derivation.compute(row)
@@ -218,6 +224,7 @@ derivations.divide = define_arithmetic
 function derivations.round(field, definition, space)
     local operand = find_operand(space, definition.field)
     set_type(field, definition.type)
+    arithmetic.allow_rounding(operand, definition.scale)
     function field.derivation.compute(row)
         local value = row_values.read_number(space, operand, row)
         if rawequal(value, nil) then

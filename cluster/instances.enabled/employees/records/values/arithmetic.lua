@@ -1,4 +1,5 @@
--- The arithmetic of derived fields. The whole part of a result of integers or decimals is exact, or else the result is nil.
+-- The arithmetic of derived fields. A result of integers or decimals is exact, or else it is nil. Only a quotient is rounded to fit, and a
+-- step whose result is rounded anyway: its field has `rounded_to`, the number of the decimal places that must stay.
 local decimal = require('decimal')
 local decimal_texts = require('records.values.decimal_texts')
 local types = require('records.values.types')
@@ -45,14 +46,29 @@ local function round_to_fit(value)
     return round_to_fit(decimal.round(value, math.min(decimal.scale(value) - excess, arithmetic.MAX_DIGITS)))
 end
 
+-- True if a result that is too long loses only zeros in round_to_fit().
+local function has_only_excess_zeros(operator, a, b)
+    local shortest = operator(decimal.trim(a), decimal.trim(b))
+    local is_product_with_zero = operator == OPERATORS.multiply and (a == 0 or b == 0)
+    return is_product_with_zero or decimal.precision(shortest) <= arithmetic.MAX_DIGITS
+end
+
 local APPLY = {}
 
-function APPLY.decimal(operator, a, b)
-    local is_done, result = pcall(operator, to_decimal(a), to_decimal(b))
+function APPLY.decimal(operator, a, b, rounded_to)
+    a, b = to_decimal(a), to_decimal(b)
+    local is_done, result = pcall(operator, a, b)
     if not is_done then
         return nil
+    elseif decimal.precision(result) <= arithmetic.MAX_DIGITS then
+        return result
     end
-    return round_to_fit(result)
+
+    local rounded = round_to_fit(result)
+    if rounded == nil or operator == OPERATORS.divide or has_only_excess_zeros(operator, a, b) then
+        return rounded
+    end
+    return rounded_to ~= nil and decimal.scale(rounded) > rounded_to and rounded or nil
 end
 
 function APPLY.integer(operator, a, b)
@@ -80,7 +96,15 @@ end
 --- Returns the result of an operation as a value of the type of `field`. Returns nil if that type cannot have the result.
 ---@param operation 'add'|'subtract'|'multiply'|'divide' The result of a division is no integer.
 function arithmetic.apply(field, operation, a, b)
-    return (APPLY[field.type.number_kind](OPERATORS[operation], a, b))
+    return (APPLY[field.type.number_kind](OPERATORS[operation], a, b, field.rounded_to))
+end
+
+--- Lets a step of a formula lose the decimal places beyond `scale`. A declared field stays exact, because clients read it too.
+function arithmetic.allow_rounding(operand, scale)
+    -- A gateway names a step of a formula by words before the declared name, as in `unrounded price`.
+    if operand.derivation ~= nil and operand.name:find(' ', 1, true) then
+        operand.rounded_to = scale
+    end
 end
 
 --- Rounds a number half away from zero, and returns a decimal.
@@ -97,7 +121,6 @@ end
 
 --- Raises the reply for a row whose derived field has no result. The caller must be allowed to see that row.
 function arithmetic.refuse(space, field, row)
-    -- A gateway names a step of a formula by words before the declared name, as in `unrounded price`.
     local declared_name = field.name:match('%S+$')
     local message = ('The derived field %s of row %s of %s exceeds the type %s: correct the values from which it is computed')
         :format(declared_name, values.key_of(space.key, row), space.declared_name, field.type_name)
