@@ -248,6 +248,28 @@ export function buildShapeSchema(kind: 'object' | 'input', spaces: readonly Spac
   return shape;
 }
 
+/** True if an argument stays undefined when the client omits it. */
+export function isOptional(shape: TypeShape): boolean {
+  if (shape.kind !== 'nullable') return false;
+  return shape.isOptional === true || isOptional(shape.of);
+}
+
+const nullDefaultProblem =
+  'must not be t.nullable in a mutation, where an omitted argument would become null and erase a stored value: use t.optional, and expect undefined as well as null';
+
+/** Lists the paths of the arguments and input fields that are null if they are omitted. An item of a list cannot be omitted. */
+function listNullDefaults(shapes: ShapesByName): string[][] {
+  return Object.entries(shapes).flatMap(([name, shape]) => {
+    const nestedPaths = listNullDefaults(getInputFields(shape)).map((path) => [name, ...path]);
+    return shape.kind === 'nullable' && !isOptional(shape) ? [[name], ...nestedPaths] : nestedPaths;
+  });
+}
+
+function getInputFields(shape: TypeShape): ShapesByName {
+  if ('of' in shape) return getInputFields(shape.of);
+  return 'fields' in shape ? shape.fields : {};
+}
+
 /** Builds the schema for the `declaration` argument of `query`, `mutation` or `field`. */
 function buildDeclarationSchema(root: CustomOperation['root'], spaces: readonly Space[]) {
   const isMutation = root === 'Mutation';
@@ -256,7 +278,12 @@ function buildDeclarationSchema(root: CustomOperation['root'], spaces: readonly 
     .refine(
       (shapes) => !(isMutation && 'idempotencyKey' in shapes),
       'every mutation has idempotencyKey already',
-    );
+    )
+    .superRefine((shapes, context) => {
+      if (!isMutation) return;
+      for (const path of listNullDefaults(shapes))
+        context.addIssue({ code: 'custom', path, message: nullDefaultProblem });
+    });
   const isolation =
     root === 'Field' ? z.never('is for queries and mutations only') : buildChoiceSchema(isolationLevels);
 

@@ -17,7 +17,7 @@ import { jsonScalar } from '../records/values/json.js';
 import { bigIntScalar } from '../records/values/scalars.js';
 import { createReadLimitError } from './database/read-budget.js';
 import { assertNoneWithheld } from './database/withheld-fields.js';
-import type { ShapesByName, TypeShape } from './declaration.js';
+import { isOptional, type ShapesByName, type TypeShape } from './declaration.js';
 import { toPlainFilter } from './filter-values.js';
 
 /*
@@ -148,11 +148,6 @@ export function parseOperationArguments(shapes: ShapesByName, given: Input, path
     args[name] = parseArgument(shape, given[name], pathPrefix + name);
   });
   return args;
-}
-
-function isOptional(shape: TypeShape): boolean {
-  if (shape.kind !== 'nullable') return false;
-  return shape.isOptional === true || isOptional(shape.of);
 }
 
 function parseArgument(shape: TypeShape, value: unknown, path: string): unknown {

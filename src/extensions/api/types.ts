@@ -58,7 +58,7 @@ export const t = {
   json: createType<unknown>('scalar', { name: 'JSON' }),
   /** Bytes, as a Base64 string. */
   base64: createType<string>('scalar', { name: 'Base64' }),
-  /** Allows null. An argument that the client omits is null. */
+  /** Allows null. An argument that the client omits is null, so the arguments of a mutation must use `t.optional` instead. */
   nullable: <T>(of: Type<T>): Type<T | null> => createType('nullable', { of }),
   /** Like `t.nullable`, but an argument that the client omits is undefined, which an update leaves unchanged. */
   optional: <T>(of: Type<T>): Type<T | null | undefined> => createType('nullable', { of, isOptional: true }),

@@ -27,7 +27,6 @@ beforeAll(async () => {
   before = await startWithResults({
     grown: `t.object('Receipt', { total: t.int })`,
     retyped: 't.string',
-    newArgs: 't.int',
     optionalArgs: 't.int',
     newWrites: 't.int',
     shortened: 't.list(t.int)',
@@ -35,7 +34,6 @@ beforeAll(async () => {
   after = await startWithResults({
     grown: `t.object('Receipt', { total: t.int, currency: t.string })`,
     retyped: 't.int',
-    newArgs: 't.int, args: { script: t.string, note: t.nullable(t.string) }',
     optionalArgs: 't.int, args: { script: t.string, note: t.optional(t.string) }',
     newWrites: `t.int, writes: ['notes']`,
     shortened: 't.list(t.int, { max: 1 })',
@@ -49,7 +47,6 @@ describe('after a change of its mutation, a retry', () => {
 
   test.each([
     ['gets its result despite a new optional argument', 'optionalArgs', 1, '', 1],
-    ['with other args is told that it may have been applied', 'newArgs', 1, '', changed],
     ['with other writes is told that it may have been applied', 'newWrites', 1, '', changed],
     ['gets the fields that were stored', 'grown', { total: 1 }, '{ total }', { total: 1 }],
     ['is told that a new field was not stored', 'grown', { total: 1 }, '{ currency }', outdated],

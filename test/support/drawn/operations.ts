@@ -74,7 +74,7 @@ export const startJobBypassing = mutation(
   enqueue(job),
 );
 
-const eachArgs = (space, as) => ({ ...jobArgs, counted: t.nullable(t.string), filter: as === 'caller' ? t.filter(space) : t.json });
+const eachArgs = (space, as) => ({ ...jobArgs, counted: t.optional(t.string), filter: as === 'caller' ? t.filter(space) : t.json });
 const createEach = (space, options) =>
   task(
     {
@@ -85,7 +85,7 @@ const createEach = (space, options) =>
       onDone: ({ args, done, failed }, db) => db.visits.add({ run: args.run, seen: { done, failed } }),
     },
     async ({ row, args }, db) => {
-      const count = args.counted === null ? null : await db[args.counted].count();
+      const count = args.counted == null ? null : await db[args.counted].count();
       db.visits.add({ run: args.run, seen: { row: plain(row), count } });
       makeCalls(db, args.calls, row);
     },

@@ -73,10 +73,10 @@ export const sendMessage = mutation(
     args: {
       id: t.id,
       channelId: t.id,
-      parentId: t.nullable(t.id),
+      parentId: t.optional(t.id),
       body: t.string,
       createdAt: t.string,
-      mentionedId: t.nullable(t.string),
+      mentionedId: t.optional(t.string),
     },
     returns: t.id,
     writes: ['messages', 'mentions'],
@@ -85,7 +85,7 @@ export const sendMessage = mutation(
   },
   async ({ mentionedId, ...message }, db) => {
     await db.messages.add(message);
-    if (mentionedId !== null) await db.mentions.add({ userId: mentionedId, messageId: message.id });
+    if (mentionedId != null) await db.mentions.add({ userId: mentionedId, messageId: message.id });
     return message.id;
   },
 );

@@ -6,7 +6,7 @@ export const found = mutation(
   {
     args: {
       title: t.string,
-      staff: t.list(t.input('Hire', { name: t.string, id: t.nullable(t.id) }), { max: 2 }),
+      staff: t.list(t.input('Hire', { name: t.string, id: t.optional(t.id) }), { max: 2 }),
     },
     returns: t.object('Founded', { team: t.row('teams'), size: t.int }),
     writes: ['employees', 'teams'],
@@ -141,7 +141,7 @@ export const failLate = mutation(
   ({ teams }, { args }) => lateMistakes[args.how](teams),
 );
 
-const account = { name: t.string, email: t.string, teamId: t.nullable(t.id) };
+const account = { name: t.string, email: t.string, teamId: t.optional(t.id) };
 
 export const signUp = mutation(
   { args: account, returns: t.id, writes: ['teams', 'users'], permission: [], rows: 'all' },

@@ -50,10 +50,10 @@ export const announce = task({ ...caller, args: { text: t.string }, writes: ['no
   db.notices.add({ text });
 });
 export const startAnnouncing = mutation(
-  { args: { delayMs: t.nullable(t.int) }, returns: t.id, writes: [], permission: [], isolation: 'serializable' },
+  { args: { delayMs: t.optional(t.int) }, returns: t.id, writes: [], permission: [], isolation: 'serializable' },
   async ({ delayMs }, db) => {
     await db.notices.count();
-    const id = announce.enqueue(db, { text: 'hello' }, delayMs === null ? {} : { at: new Date(Date.now() + delayMs) });
+    const id = announce.enqueue(db, { text: 'hello' }, delayMs == null ? {} : { at: new Date(Date.now() + delayMs) });
     await probe('start', { id }, {});
     return id;
   },

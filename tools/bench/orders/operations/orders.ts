@@ -19,14 +19,14 @@ interface OrderKey extends DistrictKey {
   readonly number: number;
 }
 interface CustomerChoice extends DistrictKey {
-  readonly customer: number | null;
-  readonly lastName: string | null;
+  readonly customer: number | null | undefined;
+  readonly lastName: string | null | undefined;
 }
 
 const districts = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10] as const;
 const maxLines = { max: 15 };
 const districtArgs = { warehouse: t.int, district: t.int };
-const customerArgs = { ...districtArgs, customer: t.nullable(t.int), lastName: t.nullable(t.string) };
+const customerArgs = { ...districtArgs, customer: t.optional(t.int), lastName: t.optional(t.string) };
 
 const now = () => new Date().toISOString();
 const plus = (amount: string, other: Decimal.Value) => Decimal.add(amount, other).toFixed(2);
@@ -48,7 +48,7 @@ function required<T>(row: T | null | undefined): T {
 /** Among the customers with one last name, takes the middle one. */
 async function findCustomer(db: Database, choice: CustomerChoice) {
   const { customer, lastName } = choice;
-  if (lastName === null) return required(await db.customers.get(`${toDistrictId(choice)}:${customer}`));
+  if (lastName == null) return required(await db.customers.get(`${toDistrictId(choice)}:${customer}`));
   const filter = { ...inDistrict(choice), lastName: { eq: lastName } };
   const namesakes = await db.customers.find({ filter, orderBy: 'firstName' });
   return required(namesakes[Math.ceil(namesakes.length / 2) - 1]);
