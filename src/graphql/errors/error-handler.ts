@@ -1,4 +1,4 @@
-import { getOperationAST, type GraphQLError, type GraphQLSchema } from 'graphql';
+import { getOperationAST, Kind, OperationTypeNode, type GraphQLError, type GraphQLSchema } from 'graphql';
 import type { Logger } from 'pino';
 import type { Identity } from '../../auth/identity.js';
 import { getErrorMessage } from '../../base/errors.js';
@@ -21,6 +21,7 @@ import {
   requestIdKey,
 } from './format-error.js';
 import { addInputErrors } from './input-errors.js';
+import { nameSentInputs } from './sent-inputs.js';
 
 /** What is known of an operation that has errors. `document` and `variables` are absent after an early failure. */
 export interface FailedOperation {
@@ -64,8 +65,17 @@ export function createErrorHandler(schema: GraphQLSchema, options: ErrorHandlerO
       const required = permissions.get(coordinate) ?? [];
       return required.every((permission) => identity?.permissions.has(permission));
     };
-    addInputErrors(errors, { ...operation, definition, isPermitted });
+    addInputErrors(errors, { ...operation, definition, isPermitted, spaces });
     if (!hideSuggestions) addHints(errors, { ...operation, definition, spaces });
+  }
+
+  /** True for the error of a write or of custom code. The errors of generated queries are about their own arguments. */
+  function canNameUnsentInput({ nodes }: GraphQLError, { definition }: OperationTracker): boolean {
+    if (definition?.operation !== OperationTypeNode.QUERY)
+      return definition?.operation !== OperationTypeNode.SUBSCRIPTION;
+    const node = nodes?.[0];
+    const field = node?.kind === Kind.FIELD ? schema.getQueryType()?.getFields()[node.name.value] : undefined;
+    return field?.extensions.isPersonal === true;
   }
 
   /** Logs a write that may or may not have been applied. Every such write is logged, because an operator may have to check it. */
@@ -93,6 +103,12 @@ export function createErrorHandler(schema: GraphQLSchema, options: ErrorHandlerO
     // The idempotency key with which the client can safely send the whole mutation again.
     const retryKey = tracker.idempotencyKeys?.repetitionKey ?? null;
     for (const error of errors) {
+      if (canNameUnsentInput(error, tracker))
+        nameSentInputs(error, {
+          definition: tracker.definition,
+          variables: operation.variables ?? {},
+          spaces,
+        });
       explainLateCall(error, { tracker, timeoutMs: requestTimeoutMs });
       // The extensions are copied, because they can belong to a cause that other operations share.
       Object.assign(error, { extensions: { ...error.extensions } });

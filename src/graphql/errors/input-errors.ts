@@ -10,9 +10,11 @@ import {
   type OperationDefinitionNode,
 } from 'graphql';
 import { BadInputError, maxInputErrors, type InputError } from '../../base/errors.js';
+import type { Space } from '../../records/model/space.js';
 import { indexFragments } from '../execution/collect-fields.js';
 import { ArgumentCoercion } from './coerce-arguments.js';
 import type { InvalidOperation } from './coercion-errors.js';
+import { readSentArguments, toSentInputError } from './sent-inputs.js';
 
 /*
  * graphql-js refuses a value of the wrong type before a resolver can check the other values, so a client would learn of its
@@ -22,6 +24,7 @@ import type { InvalidOperation } from './coercion-errors.js';
 
 interface RefusedOperation extends InvalidOperation {
   readonly definition: OperationDefinitionNode;
+  readonly spaces: readonly Space[];
   /** True if the caller may use a field (`Type.field`) or an input field (`Input.field`). */
   readonly isPermitted: (coordinate: string) => boolean;
 }
@@ -133,7 +136,10 @@ function findInputErrors(
 
     // Values with a type error were replaced by null, so the resolver's complaints about them are dropped.
     const isNew = (ruleError: InputError) => !typeErrors.some((typeError) => isWithin(ruleError, typeError));
-    return [...typeErrors, ...error.errors.filter(isNew)].slice(0, maxInputErrors);
+    const sentArguments = readSentArguments(node, operation.definition, operation.variables);
+    const inputs = { name: field.name, args: sentArguments, spaces: operation.spaces };
+    const ruleErrors = error.errors.map((ruleError) => toSentInputError(ruleError, inputs));
+    return [...typeErrors, ...ruleErrors.filter(isNew)].slice(0, maxInputErrors);
   }
 }
 

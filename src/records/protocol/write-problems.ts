@@ -146,8 +146,10 @@ export function problemToInputError(problem: WriteProblem, write: RejectedWrite)
   if (code === 'FORBIDDEN') return { field: formatPath(null), code, reason };
 
   const step = write.steps[stepIndex];
-  const fallbackName = code === 'CHANGED' ? 'expected' : findKeyInputName(step);
-  const [name = fallbackName, ...otherNames] = putUpdatedFirst(listInputNames(problem, step), problem, step);
+  // A key can consist of the reference to the parent row, which is no input.
+  const [parentName] = listGraphqlFieldNames(problem);
+  const fallbackName = code === 'CHANGED' ? 'expected' : (parentName ?? findKeyInputName(step));
+  const [name = fallbackName, ...otherNames] = putGivenFirst(listInputNames(problem, step), problem, step);
   // A client gives the amounts to add in a nested input, as in `input.increment.salary`.
   const isClientIncrement = code === 'OUT_OF_RANGE' && step !== undefined && !isComputed(write.origin);
   return {
@@ -161,11 +163,17 @@ export function problemToInputError(problem: WriteProblem, write: RejectedWrite)
 const isParentReference = (name: string, step: WriteStep | undefined): boolean =>
   name === step?.parent?.field.graphqlName;
 
-/** Returns the input field that identifies the row of a step: the first key field of a new row, otherwise `id`. */
+const listGivenNames = (step: WriteStep): readonly string[] =>
+  listGivenFields(step)
+    .map(({ graphqlName }) => graphqlName)
+    .filter((name) => !isParentReference(name, step));
+
+/** Returns the input field that identifies the row of a step: a key field of a new row, otherwise `id`. */
 function findKeyInputName(step: WriteStep | undefined): string {
   if (step === undefined || getNewRowValues(step) === null) return 'id';
-  const keyNames = step.space.key.map((field) => field.graphqlName);
-  return keyNames.find((name) => !isParentReference(name, step)) ?? 'id';
+  const { key } = step.space;
+  const givenNames = listGivenNames(step);
+  return (key.find(({ graphqlName }) => givenNames.includes(graphqlName)) ?? key[0]).graphqlName;
 }
 
 /**
@@ -183,21 +191,21 @@ function listInputNames(problem: WriteProblem, step: WriteStep | undefined): rea
   return [...names.filter((name) => !isFixed(name)), ...names.filter(isFixed)];
 }
 
-/** An update causes a duplicate by a field that it sets: one of the key, or else one of the key's condition. */
-function putUpdatedFirst(
+/** A step causes a duplicate by a field that it sets: one of the key, or else one of the key's condition. */
+function putGivenFirst(
   names: readonly string[],
   problem: WriteProblem,
   step: WriteStep | undefined,
 ): readonly string[] {
-  if (step?.kind !== 'update' || !problem.code.endsWith('_EXISTS')) return names;
-  const updatedNames = listGivenFields(step).map(({ graphqlName }) => graphqlName);
+  if (step === undefined || !problem.code.endsWith('_EXISTS')) return names;
+  const givenNames = listGivenNames(step);
   const conditionNames = step.space.conditionalKeys
     .filter(
       ({ fields }) =>
         fields.length === problem.field.length && fields.every(({ name }) => problem.field.includes(name)),
     )
     .flatMap(({ comparedFields }) => comparedFields.map(({ graphqlName }) => graphqlName));
-  const cause = [...names, ...conditionNames].find((name) => updatedNames.includes(name));
+  const cause = [...names, ...conditionNames].find((name) => givenNames.includes(name));
   return cause === undefined ? names : [cause, ...names.filter((name) => name !== cause)];
 }
 

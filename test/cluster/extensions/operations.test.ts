@@ -222,7 +222,7 @@ test.each([
 });
 
 test.each([
-  ['invalid', { code: 'BAD_USER_INPUT', field: 'team.title' }],
+  ['invalid', { code: 'BAD_USER_INPUT', field: 'fail' }],
   ['manyWrites', { code: 'BAD_USER_INPUT', field: 'fail' }],
   ['manyReads', { code: 'LIMIT_EXCEEDED', limit: 'readCost' }],
   ['manyRows', { code: 'LIMIT_EXCEEDED', limit: 'foundRows' }],
@@ -318,7 +318,7 @@ test.each([
   [signUp('name: "bob", email: "b", idempotencyKey: ""'), ['idempotencyKey']],
   [invite('name: "", email: ""'), ['guests[1].name', 'guests[1].email']],
   [invite('name: "ann", email: "ann@example.com"'), ['guests[1].name', 'guests[1].email']],
-  [leave('ann@example.com', 'bob'), ['user.expected']],
+  [leave('ann@example.com', 'bob'), ['leave']],
 ])('the errors of %s name the inputs %s', async (query, fields) => {
   expect(await ask(query)).toMatchObject({ field: fields[0], errors: fields.map((field) => ({ field })) });
 });
