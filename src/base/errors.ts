@@ -51,6 +51,21 @@ function describeAggregate(aggregate: AggregateError): string {
 
 const unreadableMessage = 'An error was thrown whose message cannot be read';
 
+/**
+ * An error whose `message` has advice that only the operator can follow: Lua, a command, or a change of config.yaml. That message goes
+ * to the log, and commands print it.
+ */
+export interface AdvisingError extends Error {
+  /** What a client gets instead. It says what the client can do. */
+  readonly clientMessage: string;
+}
+
+export const hasOperatorAdvice = (error: unknown): error is AdvisingError =>
+  error instanceof Error && 'clientMessage' in error && error.clientMessage !== error.message;
+
+/** The remedy for a client that can do nothing itself. */
+export const askOperator = "ask the operator, who finds the cause in the gateway's log";
+
 /** The meaning of each code of an `InputError`. */
 export const inputErrorCodes = {
   REQUIRED: 'The value is missing or null.',

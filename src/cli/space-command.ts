@@ -7,7 +7,7 @@ import { ClusterConnection } from '../admin/cluster-connection.js';
 import { createFileJobFactory } from '../admin/command-file-job.js';
 import { OperatorError } from '../base/errors.js';
 import { findInternalCause } from '../graphql/errors/format-error.js';
-import { formatFailure } from '../import-export/failure.js';
+import { describeForOperator } from '../import-export/failure.js';
 import type { FileJob } from '../import-export/file-job.js';
 import { type OperatorSession, runAsOperator } from './cluster-command.js';
 import type { CommandArguments } from './command-arguments.js';
@@ -67,5 +67,5 @@ async function createJobForOperand(
 function rethrowForOperator(cause: unknown): never {
   const isInternalError = findInternalCause(cause) !== undefined;
   if (isInternalError) throw cause;
-  throw new OperatorError(formatFailure(cause).message, [], { cause });
+  throw new OperatorError(describeForOperator(cause), [], { cause });
 }

@@ -1,14 +1,27 @@
 /** The errors with which a request to a replica set, or a transfer of its leadership, can fail. */
 import { GraphQLError } from 'graphql';
+import { askOperator, type AdvisingError } from '../base/errors.js';
 import { describeOverload, noteRefusal, type QueueName } from '../base/queues.js';
 import type { NodeError } from '../tarantool/errors.js';
 import type { ReportedDeclarationProblem } from '../tarantool/node-status.js';
 import { addFullDisks, type ReplicaSetView } from './view.js';
 
-/** The cluster lacks something, such as an index or a privilege. The message of the reply says what to add. Nothing was applied. */
+/** A request needs a feature that it cannot have. Nothing was applied. */
 export class NotAvailableError extends GraphQLError {
   constructor({ message }: Readonly<Record<string, unknown>>) {
     super(String(message), { extensions: { code: 'NOT_AVAILABLE' } });
+  }
+}
+
+/** The cluster lacks something, such as an index or a privilege. The `message` of the reply says what the operator can add. */
+export class NotSetUpError extends NotAvailableError implements AdvisingError {
+  readonly clientMessage: string;
+
+  constructor(reply: Readonly<Record<string, unknown>>) {
+    super(reply);
+    const { client_message: given } = reply;
+    this.clientMessage =
+      typeof given === 'string' ? given : `The database is not set up for this request: ${askOperator}`;
   }
 }
 

@@ -18,7 +18,7 @@ import type { Reply } from '../tarantool/reply.js';
 import {
   ClusterUnavailableError,
   NodeOutdatedError,
-  NotAvailableError,
+  NotSetUpError,
   StoppingError,
   TransferRefusedError,
   TransferUnconfirmedError,
@@ -134,7 +134,7 @@ export class LeadershipTransfer implements ReplicaSetAdmin {
 
     try {
       const reply = node && (await sendRequest(node, request, deadlineAt));
-      if (reply?.['code'] === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
+      if (reply?.['code'] === 'NOT_AVAILABLE') throw new NotSetUpError(reply);
       if (reply?.status === 'rejected') throw this.#createRefusalFromReply(reply, to);
       return `${leader} confirmed the transfer`;
     } catch (error) {

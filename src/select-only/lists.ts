@@ -17,7 +17,7 @@ import {
   prefixToTuple,
   sortKeyToTuple,
 } from './scan-order.js';
-import { CallRefusedError } from './session.js';
+import { AvoidableRefusalError, CallRefusedError } from './session.js';
 import { readSortedPage } from './sorted-list.js';
 import { expandSpellings } from './spellings.js';
 import type { TableReader } from './table-reader.js';
@@ -225,6 +225,6 @@ function cursorsToTuples(
 }
 
 const createNeedsTreeError = (space: Space): CallRefusedError =>
-  new CallRefusedError(
-    `This order of ${space.name} needs a tree index: run ${formatCreateIndex(space, space.key)}`,
-  );
+  new AvoidableRefusalError(`This order of ${space.name} needs a tree index: choose another order`, {
+    advice: `run ${formatCreateIndex(space, space.key)}`,
+  });

@@ -1,7 +1,7 @@
 import { nil, type EncodedTuple } from '../tarantool/msgpack.js';
 import { compareEncodedFields, createTupleComparator } from './order.js';
 import { isUniqueKey, type IndexRange } from './ranges.js';
-import { CallRefusedError, hasVersionAtLeast } from './session.js';
+import { AvoidableRefusalError, hasVersionAtLeast } from './session.js';
 import type { IndexSearch, TableReader, TupleBatch } from './table-reader.js';
 import { chooseEqualityIterator } from './table.js';
 import { hasMisplacedTime, splitIntoTimeSpans } from './time-hints.js';
@@ -149,7 +149,7 @@ async function selectBatchAfter(
     // A hash index returns nothing after a key that it lacks, which would look like the end of the list.
     const lookup = await reader.select({ ...search, iterator: 'EQ' }, 1);
     if (lookup.tuples.length === 0)
-      throw new CallRefusedError(
+      throw new AvoidableRefusalError(
         `The hash index of ${reader.table.space.name} cannot continue after a removed row: start the list again`,
       );
   }

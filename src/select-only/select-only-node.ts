@@ -8,7 +8,13 @@ import type { Reply } from '../tarantool/reply.js';
 import { BucketCoverage } from './bucket-coverage.js';
 import { NodeCatalog, type NodeSession } from './node-catalog.js';
 import { answerReads, isBatchRequest, type OpenTableReader } from './read-functions.js';
-import { addRoleAdvice, CallRefusedError, SelectSession, type NodeInfo } from './session.js';
+import {
+  addRoleAdvice,
+  AvoidableRefusalError,
+  CallRefusedError,
+  SelectSession,
+  type NodeInfo,
+} from './session.js';
 import { TableReader } from './table-reader.js';
 import { describeMissingIndexes } from './table.js';
 
@@ -96,13 +102,20 @@ class SelectOnlyNode extends TarantoolNode {
 
   async #emulateRead(functionName: string, request: unknown, session: SelectSession): Promise<object> {
     if (functionName === getFunctionName({ op: 'read_changes' }))
-      throw new CallRefusedError(`The nodes do not record changes: ${addRoleAdvice}`);
+      throw new AvoidableRefusalError('The nodes do not record changes: query the rows instead', {
+        advice: addRoleAdvice,
+      });
     if (!isBatchRequest(request))
-      throw new CallRefusedError(`The gateway can only read this cluster: ${addRoleAdvice}`);
+      throw new AvoidableRefusalError('The gateway can only read this cluster: send only queries', {
+        advice: addRoleAdvice,
+      });
     const { reads, consistency, bookmark } = request;
     // A bookmark names an earlier write that the read must see.
     if (consistency === 'linearizable' || bookmark !== undefined)
-      throw new CallRefusedError(`The nodes serve neither LINEARIZABLE nor bookmarks: ${addRoleAdvice}`);
+      throw new AvoidableRefusalError(
+        'The nodes serve neither LINEARIZABLE nor bookmarks: read with LEADER',
+        { advice: addRoleAdvice },
+      );
 
     const node = await session.readNodeInfo();
     if (consistency === 'leader' && !node.isWritable)

@@ -33,6 +33,17 @@ export class CallRefusedError extends Error {
   }
 }
 
+/** A refusal that the client can avoid. `advice` is what the operator can do instead. */
+export class AvoidableRefusalError extends CallRefusedError {
+  constructor(
+    clientMessage: string,
+    { advice, details }: { readonly advice?: string; readonly details?: object } = {},
+  ) {
+    const message = advice === undefined ? clientMessage : `${clientMessage}, or ${advice}`;
+    super(message, { ...details, client_message: clientMessage });
+  }
+}
+
 export class PrivilegeMissingError extends CallRefusedError {}
 
 export class SelectTooLargeError extends CallRefusedError {

@@ -10,6 +10,7 @@ import { readBucketId } from './buckets.js';
 import { findUnindexedFields, searchesInsideStrings } from './index-choice.js';
 import {
   addRoleAdvice,
+  AvoidableRefusalError,
   CallRefusedError,
   hasVersionAtLeast,
   SelectTooLargeError,
@@ -135,7 +136,7 @@ export class TableReader {
     if (this.#hasUnsupportedDecimal(search)) {
       // No stored value can equal such a decimal.
       if (search.iterator === 'EQ' || search.iterator === 'REQ') return { tuples: [], isLast: true };
-      throw new CallRefusedError(
+      throw new AvoidableRefusalError(
         `A bound or cursor of more than ${maxPortableDigits} digits needs Tarantool 3.5`,
       );
     }
@@ -199,13 +200,12 @@ export class TableReader {
 
   #createTooManyRowsError(maxRows: number): CallRefusedError {
     const { space } = this.table;
-    const indexAdvice =
-      this.#missingIndexFields.length > 0
-        ? `run ${formatCreateIndex(space, this.#missingIndexFields)}`
-        : 'order by the filtered field';
-    return new CallRefusedError(
-      `This read of ${space.name} examines more than ${maxRows} rows: narrow the filter, ${indexAdvice}, or ${addRoleAdvice}`,
-      this.describeCost(),
-    );
+    const problem = `This read of ${space.name} examines more than ${maxRows} rows`;
+    const lacksIndex = this.#missingIndexFields.length > 0;
+    const remedy = lacksIndex ? 'narrow the filter' : 'narrow the filter, or order by the filtered field';
+    const advice = lacksIndex
+      ? `run ${formatCreateIndex(space, this.#missingIndexFields)}, or ${addRoleAdvice}`
+      : addRoleAdvice;
+    return new AvoidableRefusalError(`${problem}: ${remedy}`, { advice, details: this.describeCost() });
   }
 }

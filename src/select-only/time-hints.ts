@@ -2,7 +2,7 @@ import { encodeEpochTime } from '../tarantool/msgpack-extensions.js';
 import type { StoredIndex } from './catalog.js';
 import { compareEncodedFields, type IndexPart } from './order.js';
 import type { IndexRange, IndexRanges, RangeBound } from './ranges.js';
-import { CallRefusedError, hasVersionAtLeast } from './session.js';
+import { AvoidableRefusalError, hasVersionAtLeast } from './session.js';
 import type { TableReader } from './table-reader.js';
 
 /*
@@ -56,8 +56,9 @@ async function shouldSearchMisplacedSpan(reader: TableReader, index: StoredIndex
 
   const hasRows = await hasMisplacedTime(reader, index);
   if (hasRows && hasVersionAtLeast(reader.node, '3.7'))
-    throw new CallRefusedError(
-      `Tarantool 3.7 and later cannot search a vinyl index with a time in the last second of 1969: change it in ${name}`,
+    throw new AvoidableRefusalError(
+      'Tarantool 3.7 and later cannot search a vinyl index with a time in the last second of 1969: filter and sort by other fields',
+      { advice: `change that time in ${name}` },
     );
   return hasRows;
 }

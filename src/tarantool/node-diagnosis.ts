@@ -23,6 +23,8 @@ export interface NodeDiagnosis {
     /** The differences between the spaces in config.yaml and the existing spaces. Only the leader reports them. */
     readonly problems: readonly string[];
   };
+  /** The existing spaces that generate no ids, each with the Lua statement that attaches a sequence. */
+  readonly missingSequences?: readonly { readonly space: string; readonly statement: string }[] | undefined;
   /** Why vshard, Tarantool's sharding module, would lose rows when it moves them between shards. Absent if it would not. */
   readonly shardingConflict?: string | undefined;
   /** An entry for each space with `expires`. Only a leader reports them. */
@@ -137,6 +139,10 @@ const diagnosisSchema = z
       stored: orNull(nonNegative),
       problems: z.array(shortString).max(maxListLength).default([]),
     }),
+    missing_sequences: z
+      .array(z.object({ space: shortString, statement: z.string() }))
+      .max(maxListLength)
+      .optional(),
     sharding_conflict: shortString.optional(),
     expiry: z.array(expirySchema).optional(),
     rebuild: rebuildProgressSchema.optional(),
@@ -155,6 +161,7 @@ const diagnosisSchema = z
     ({
       time,
       public_rights,
+      missing_sequences,
       sharding_conflict,
       pending_constraints,
       replication_timeout,
@@ -168,6 +175,7 @@ const diagnosisSchema = z
     }): NodeDiagnosis => ({
       ...otherFields,
       publicRights: public_rights,
+      missingSequences: missing_sequences,
       shardingConflict: sharding_conflict,
       pendingConstraints: pending_constraints,
       wallTimeMs: time * 1000,

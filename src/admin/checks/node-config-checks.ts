@@ -34,6 +34,10 @@ export const nodeConfigChecks: Readonly<Record<string, DeploymentCheck<ClusterFa
     rule: 'All migrations have run.',
     run: checkSchema,
   },
+  sequences: {
+    rule: 'Names each existing space that generates no ids, with the statement that attaches a sequence.',
+    run: listMissingSequences,
+  },
   'start-hook': {
     rule: 'Tarantool 3 has loaded `internal/config/extras.lua`.',
     run: checkStartHook,
@@ -178,6 +182,16 @@ function checkSchema(facts: ClusterFacts): readonly CheckVerdict[] {
   return [...problems]
     .toSorted()
     .map((problem) => error(problem, needsRelease(problem) ? stoppedBuildAdvice : fix));
+}
+
+/** A missing sequence is no fault, because clients can give the ids. */
+function listMissingSequences(facts: ClusterFacts): readonly CheckVerdict[] {
+  const missing = listDiagnosedNodes(facts).flatMap(({ diagnosis }) => diagnosis.missingSequences ?? []);
+  const texts = missing.map(
+    ({ space, statement }) =>
+      `a new row of ${space} needs its id. To generate ids, run on the leader: ${statement}`,
+  );
+  return [...new Set(texts)].map((text) => ok(text));
 }
 
 /** Compares the schema version of the stored data with the version that the code on the nodes expects. */

@@ -3,7 +3,7 @@ import { OperatorError } from '../../base/errors.js';
 import { formatQuantity } from '../../base/quantities.js';
 import type { Terminal } from '../../base/terminal.js';
 import { findInternalCause } from '../../graphql/errors/format-error.js';
-import { formatFailure } from '../../import-export/failure.js';
+import { describeForOperator } from '../../import-export/failure.js';
 import type { FileJob } from '../../import-export/file-job.js';
 import type { ImportCommandHooks } from '../../import-export/import/import.js';
 import type { ImportJournal } from '../../import-export/import/journal.js';
@@ -127,7 +127,7 @@ export function explainStop(
   const isInternalError = findInternalCause(cause) !== undefined && !signal.aborted;
   if (isInternalError) return cause;
 
-  const reason = signal.aborted ? 'Interrupted' : formatFailure(cause).message;
+  const reason = signal.aborted ? 'Interrupted' : describeForOperator(cause);
   const command = isRestart ? 'without --restart, the same command' : 'the same command';
   return new OperatorError(`${reason}. ${progress}`, [`${command} goes on from there`], { cause });
 }

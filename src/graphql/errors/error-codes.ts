@@ -128,7 +128,7 @@ export const errorCodeGroups = {
     NOT_AVAILABLE: {
       cause:
         'The cluster lacks an index, privilege, role or sequence that the request [needs](features.md). Or a rule is [missing or invalid](row-rules.md#which-rules-a-space-needs), or a serializable read [cannot be checked](own-operations.md#isolation).',
-      remedy: 'See the message.',
+      remedy: 'See the message. The operator finds what is missing in the log.',
       retryable: false,
     },
     INVALID_STORED_VALUE: {

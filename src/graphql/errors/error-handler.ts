@@ -21,6 +21,7 @@ import {
   requestIdKey,
 } from './format-error.js';
 import { addInputErrors } from './input-errors.js';
+import { logOperatorAdvice } from './operator-advice.js';
 import { nameSentInputs } from './sent-inputs.js';
 
 /** What is known of an operation that has errors. `document` and `variables` are absent after an early failure. */
@@ -115,6 +116,7 @@ export function createErrorHandler(schema: GraphQLSchema, options: ErrorHandlerO
       markIfApplied(error, tracker);
       if (retryKey !== null && isRetryable(error)) error.extensions[idempotencyKeyExtension] = retryKey;
       logUnknownOutcome(error, tracker);
+      logOperatorAdvice(error, logger, describeOperation(tracker));
       logAndTagInternalError(error, tracker);
     }
   };

@@ -1,6 +1,6 @@
 import { GraphQLError, type GraphQLFormattedError } from 'graphql';
 import { ForbiddenError, AuthenticationUnavailableError, UnauthenticatedError } from '../../auth/errors.js';
-import { BadInputError } from '../../base/errors.js';
+import { BadInputError, hasOperatorAdvice } from '../../base/errors.js';
 import { OperationError } from '../../extensions/api.js';
 import { StoreError } from '../../records/model/errors.js';
 import {
@@ -89,6 +89,16 @@ export function findInternalCause(error: unknown): unknown {
   return toPublicError(error) === null ? unwrapError(error) : undefined;
 }
 
+/** Returns the message of an error that only the operator gets, or null if the error has none. */
+export function findOperatorAdvice(error: unknown): string | null {
+  const cause = unwrapError(error);
+  if (cause instanceof NodeOutdatedError)
+    return `${cause.message}. "employee-gateway check" shows the difference`;
+  if (cause instanceof OutOfMemoryError)
+    return `${cause.message}. Removals need memory too: release a higher memtx.memory, which needs no restart`;
+  return hasOperatorAdvice(cause) ? cause.message : null;
+}
+
 /** Returns the error that was thrown: graphql-js wraps it to add a path, and Apollo Server to add a code. */
 function unwrapError(error: unknown): unknown {
   let cause = error;
@@ -99,9 +109,13 @@ function unwrapError(error: unknown): unknown {
 /** Returns what a client may see of an error, or null if the error must be masked. */
 function toPublicError(error: unknown): PublicError | null {
   const cause = unwrapError(error);
-  return error instanceof GraphQLError && cause instanceof GraphQLError
-    ? convertGraphQLError(error, cause)
-    : convertDomainError(cause);
+  const converted =
+    error instanceof GraphQLError && cause instanceof GraphQLError
+      ? convertGraphQLError(error, cause)
+      : convertDomainError(cause);
+  return converted !== null && hasOperatorAdvice(cause)
+    ? { ...converted, message: cause.clientMessage }
+    : converted;
 }
 
 /** Converts an error that was thrown as a GraphQLError, by a library, a plugin or the gateway. Null if it must be masked. */
@@ -147,7 +161,7 @@ function convertClusterError(error: unknown): PublicError | null {
     const { node, message } = error;
     return {
       code: 'NODE_OUTDATED',
-      message: `${message}; this attempt was not applied. "employee-gateway check" shows the difference`,
+      message: `${message}; this attempt was not applied. Try again later`,
       details: { node },
     };
   }
@@ -162,9 +176,7 @@ function convertClusterError(error: unknown): PublicError | null {
     return { code: 'OVERLOADED', message, details: { queue } };
   }
   if (error instanceof OutOfMemoryError) {
-    const advice =
-      'Removals need memory too. The operator can release a higher memtx.memory, without a restart';
-    return { code: 'OVERLOADED', message: `${error.message}; this attempt was not applied. ${advice}` };
+    return { code: 'OVERLOADED', message: `${error.message}; this attempt was not applied. Try again later` };
   }
   if (error instanceof TransferRefusedError) {
     const { reason, leader, message } = error;

@@ -138,7 +138,8 @@ function findInputErrors(
     const isNew = (ruleError: InputError) => !typeErrors.some((typeError) => isWithin(ruleError, typeError));
     const sentArguments = readSentArguments(node, operation.definition, operation.variables);
     const inputs = { name: field.name, args: sentArguments, spaces: operation.spaces };
-    const ruleErrors = error.errors.map((ruleError) => toSentInputError(ruleError, inputs));
+    // A type error has the name that was sent, which can be the former name of a field.
+    const ruleErrors = error.errors.filter(isNew).map((ruleError) => toSentInputError(ruleError, inputs));
     return [...typeErrors, ...ruleErrors.filter(isNew)].slice(0, maxInputErrors);
   }
 }

@@ -12,6 +12,7 @@ import { describeSqlDump, sqlScript } from '../../import-export/read/sql-dumps.j
 import type { GatewayContext } from '../../graphql/context.js';
 import { errorCodes, isErrorCode } from '../../graphql/errors/error-codes.js';
 import { findInternalCause, requestIdKey } from '../../graphql/errors/format-error.js';
+import { logOperatorAdvice } from '../../graphql/errors/operator-advice.js';
 import { GraphQLHttpError } from '../../graphql/errors/http-error.js';
 import { createRateLimitError, type RateLimiter } from '../../graphql/limits/rate-limiter.js';
 import { OperationTracker } from '../../graphql/operation-tracker.js';
@@ -231,6 +232,7 @@ export function beginStream(reply: FastifyReply, headers: Readonly<Record<string
 
 /** Formats the error that has ended a job for the client. An internal error is logged, and gets the request id. */
 export function reportFailure(error: unknown, { id }: FastifyRequest, logger: Logger): GraphQLFormattedError {
+  logOperatorAdvice(error, logger, { requestId: id });
   const formatted = formatFailure(error);
   const cause = findInternalCause(error);
   if (cause === undefined) return formatted;

@@ -1,5 +1,5 @@
 import { GraphQLError } from 'graphql';
-import { BadInputError, type InputError } from '../../base/errors.js';
+import { BadInputError, type AdvisingError, type InputError } from '../../base/errors.js';
 import type { QueueName } from '../../base/queues.js';
 import { OverloadedError } from '../../replicaset/errors.js';
 import type { Space, SpaceField } from './space.js';
@@ -284,33 +284,39 @@ function adviseOnScan(index: AdvisedIndex | undefined): string {
 }
 
 /** A read was refused, because the expensive reads of its caller need more than a fair share of a node's time. */
-export class ShareExceededError extends OverloadedError {
+export class ShareExceededError extends OverloadedError implements AdvisingError {
+  readonly clientMessage: string;
+
   constructor(queue: QueueName, index?: AdvisedIndex) {
-    super(
-      queue,
-      `This read would miss its deadline in the queue "${queue}", behind other expensive reads: send fewer reads at once, or ${adviseOnScan(index)}`,
-    );
+    const describe = (advice: string) =>
+      `This read would miss its deadline in the queue "${queue}", behind other expensive reads: send fewer reads at once, or ${advice}`;
+    super(queue, describe(adviseOnScan(index)));
+    this.clientMessage = describe(narrowFilterAdvice);
   }
 }
 
 /** The deadline passed before a scan was complete. Names the index that would avoid the scan, if a node has suggested one. */
-export class ScanUnfinishedError extends StoreError {
+export class ScanUnfinishedError extends StoreError implements AdvisingError {
+  readonly clientMessage: string;
+
   constructor(index?: AdvisedIndex) {
     const details = index ? { space: index.space, fields: index.fields } : {};
-    super(
-      'DEADLINE_EXCEEDED',
-      `The deadline passed while rows were being examined: ${adviseOnScan(index)}`,
-      details,
-    );
+    const describe = (advice: string) => `The deadline passed while rows were being examined: ${advice}`;
+    super('DEADLINE_EXCEEDED', describe(adviseOnScan(index)), details);
+    this.clientMessage = describe(narrowFilterAdvice);
   }
 }
 
 /** A linearizable list or count needs to examine more rows than one call may. */
-export class ScanTooLongError extends StoreError {
+export class ScanTooLongError extends StoreError implements AdvisingError {
+  readonly clientMessage: string;
+
   constructor(max: number, index?: AdvisedIndex) {
-    const message = `With LINEARIZABLE at most ${max} rows are examined: ${adviseOnScan(index)}, or read with LEADER`;
-    const advice = index && { space: index.space, fields: index.fields };
-    super('LIMIT_EXCEEDED', message, { limit: 'examinedRows', max, ...advice });
+    const describe = (advice: string) =>
+      `With LINEARIZABLE at most ${max} rows are examined: ${advice}, or read with LEADER`;
+    const details = index && { space: index.space, fields: index.fields };
+    super('LIMIT_EXCEEDED', describe(adviseOnScan(index)), { limit: 'examinedRows', max, ...details });
+    this.clientMessage = describe(narrowFilterAdvice);
   }
 }
 
@@ -381,13 +387,17 @@ function suggestCheaperRead(reply: TooExpensiveReply): string {
 }
 
 /** A list or count has reached the limit on the number of rows that a node may examine for it. */
-export class FilterTooExpensiveError extends GraphQLError {
+export class FilterTooExpensiveError extends GraphQLError implements AdvisingError {
+  readonly clientMessage: string;
+
   constructor(reply: TooExpensiveReply) {
     const { space, fields } = reply;
     const subject = reply.is_order ? 'order' : 'filter';
-    super(`This ${subject} examines too many rows of ${space}: ${suggestCheaperRead(reply)}`, {
+    const problem = `This ${subject} examines too many rows of ${space}`;
+    super(`${problem}: ${suggestCheaperRead(reply)}`, {
       extensions: { code: 'FILTER_TOO_EXPENSIVE', space, fields },
     });
+    this.clientMessage = reply.can_index && !reply.words ? `${problem}: ${narrowFilterAdvice}` : this.message;
   }
 }
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { NotAvailableError } from '../../replicaset/errors.js';
+import { NotSetUpError } from '../../replicaset/errors.js';
 import type { Reply } from '../../tarantool/reply.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { parseReplyFields } from './replies.js';
@@ -48,8 +48,8 @@ const announceReplySchema = z.compile(
   }),
 );
 
-/** @throws NotAvailableError in select-only mode, and TypeError for a malformed reply */
+/** @throws NotSetUpError in select-only mode, and TypeError for a malformed reply */
 export function parseAnnounceReply(reply: Reply) {
-  if (reply.status === 'rejected' && reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
+  if (reply.status === 'rejected' && reply.code === 'NOT_AVAILABLE') throw new NotSetUpError(reply);
   return parseReplyFields(announceReplySchema, reply, 'announce');
 }

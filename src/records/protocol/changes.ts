@@ -1,11 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { GraphQLError } from 'graphql';
+import type { AdvisingError } from '../../base/errors.js';
 import { z } from 'zod';
 import type { Clock } from '../../base/clock.js';
 import {
   ClusterUnavailableError,
   RulesReplacedError,
-  NotAvailableError,
+  NotSetUpError,
   OverloadedError,
 } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
@@ -333,7 +334,7 @@ async function readLogWithRetries(
 
 function assertAccepted(space: Space, reply: Reply): void {
   if (reply.status !== 'rejected') return;
-  if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
+  if (reply.code === 'NOT_AVAILABLE') throw new NotSetUpError(reply);
   if (reply.code === 'NOT_RECORDED') throw createNotRecordedError(space);
   throw new Error(`A read of changes was rejected: ${reply.code}`);
 }
@@ -388,8 +389,13 @@ function requirePosition(value: unknown): ChangeLogPosition {
   return position;
 }
 
-const createNotRecordedError = ({ name }: Space): GraphQLError =>
-  new GraphQLError(
-    `The changes of ${name} are not recorded: config.yaml has "changes: false", or it is no replicated memtx space`,
-    { extensions: { code: 'CHANGES_NOT_RECORDED' } },
+function createNotRecordedError({ name }: Space): AdvisingError {
+  const problem = `The changes of ${name} are not recorded`;
+  const error = new GraphQLError(
+    `${problem}: config.yaml has "changes: false", or it is no replicated memtx space`,
+    {
+      extensions: { code: 'CHANGES_NOT_RECORDED' },
+    },
   );
+  return Object.assign(error, { clientMessage: `${problem}: poll with queries` });
+}

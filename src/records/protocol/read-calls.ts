@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { BadInputError } from '../../base/errors.js';
-import { NotAvailableError } from '../../replicaset/errors.js';
+import { NotSetUpError } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
 import { replyTooLargeCode } from '../../tarantool/connection.js';
 import type { Reply } from '../../tarantool/reply.js';
@@ -62,7 +62,7 @@ function buildBatchRequest({ space, reads }: Batch, { mode, timeoutMs }: ReadCal
 function toReadError(reply: Extract<Reply, { status: 'rejected' }>): Error {
   if (reply.code === 'BOOKMARK_UNKNOWN')
     return new BadInputError('read.bookmark', 'must be a bookmark of this cluster');
-  if (reply.code === 'NOT_AVAILABLE') return new NotAvailableError(reply);
+  if (reply.code === 'NOT_AVAILABLE') return new NotSetUpError(reply);
   if (reply.code === 'LIMIT_EXCEEDED') return new NodeLimitError(reply);
   if (reply.code === 'MOMENT_LOST') return new MomentLostError();
   if (reply.code === replyTooLargeCode) return new BytesExceededError('replyBytes', Number(reply['max']));

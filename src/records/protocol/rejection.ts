@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { BadInputError, type InputError } from '../../base/errors.js';
-import { NotAvailableError } from '../../replicaset/errors.js';
+import { NotSetUpError } from '../../replicaset/errors.js';
 import { replyTooLargeCode } from '../../tarantool/connection.js';
 import type { Reply } from '../../tarantool/reply.js';
 import {
@@ -53,6 +53,8 @@ import {
 const rejectionSchema = writeProblemSchema.extend({
   /** The problems after the first. */
   others: z.array(writeProblemSchema).default([]),
+  /** For NOT_AVAILABLE: what the client can do. */
+  client_message: z.string().optional(),
   /** The limit that the write has exceeded. */
   max: z.coerce.number().default(0),
   /** The name of that limit, for LIMIT_EXCEEDED. */
@@ -190,7 +192,7 @@ function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
   if (code === 'TOO_MANY_WRITES')
     return new BadInputError(rowPath, `would change more than ${maxSteps} rows`);
   if (code === 'LIMIT_EXCEEDED') return new NodeLimitError(rejection);
-  if (code === 'NOT_AVAILABLE') return new NotAvailableError(rejection);
+  if (code === 'NOT_AVAILABLE') return new NotSetUpError(rejection);
 
   if (code === replyTooLargeCode && countResultBytes(write) > max) return new ResultTooLargeError(max);
   const createLimitError = limitErrorFactories[code];

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { NotAvailableError } from '../../replicaset/errors.js';
+import { NotSetUpError } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
 import type { Reply } from '../../tarantool/reply.js';
 import type { Id } from '../model/ids.js';
@@ -264,8 +264,8 @@ export function sendQueueRequest<Name extends QueueOperation>(
 /** `replySchemas` under a mapped type, with which the compiler can infer the reply for a generic name. */
 const parsers: { [Name in QueueOperation]: z.ZodType<QueueReply<Name>> } = replySchemas;
 
-/** @throws NotAvailableError if the node cannot have tasks, or TypeError for a malformed reply */
+/** @throws NotSetUpError if the node cannot have tasks, or TypeError for a malformed reply */
 export function parseQueueReply<Name extends QueueOperation>(name: Name, reply: Reply): QueueReply<Name> {
-  if (reply.status === 'rejected') throw new NotAvailableError({ message: String(reply['message']) });
+  if (reply.status === 'rejected') throw new NotSetUpError(reply);
   return parseReplyFields(parsers[name], reply, 'tasks');
 }

@@ -95,6 +95,7 @@ export class TaskQueueFullError extends StoreError {
 export class TaskBacklogError extends TaskQueueFullError {
   /** Changes as long as the task makes progress. */
   readonly position: number;
+  readonly clientMessage: string;
 
   constructor(task: string, position: number) {
     super(
@@ -102,6 +103,7 @@ export class TaskBacklogError extends TaskQueueFullError {
       `Try again when a gateway has run them. employee-gateway tasks shows if they are paused or failing. As a last resort, an operator can give up the waiting changes: employee-gateway tasks skip --kind ${task}`,
     );
     this.position = position;
+    this.clientMessage = new TaskQueueFullError(task).message;
   }
 }
 

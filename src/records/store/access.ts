@@ -1,7 +1,7 @@
 import { GraphQLError } from 'graphql';
 import { findClaim, type Claims } from '../../base/claims.js';
-import { BadInputError, parseEach, createRequiredInputError } from '../../base/errors.js';
-import { NotAvailableError } from '../../replicaset/errors.js';
+import { askOperator, BadInputError, parseEach, createRequiredInputError } from '../../base/errors.js';
+import { NotSetUpError } from '../../replicaset/errors.js';
 import { isTakenFromParent, listFieldsRevealedByUpdate } from '../model/constraints.js';
 import { findMaskedField } from '../model/derived.js';
 import { nameFieldInPath } from '../model/field-paths.js';
@@ -93,7 +93,7 @@ export interface AccessOptions {
 
 /**
  * Row-level security for one caller. Turns the rules of config.yaml into filters by filling in the claims of the caller, and adds these
- * filters to reads and writes. Also fills in presets and authors. Methods throw NotAvailableError for a space whose rules are invalid.
+ * filters to reads and writes. Also fills in presets and authors. Methods throw NotSetUpError for a space whose rules are invalid.
  */
 export class Access implements Viewpoint {
   readonly spaces: readonly Space[];
@@ -167,7 +167,7 @@ export class Access implements Viewpoint {
       const place = nameFieldInPath(mistakePath, space);
       const problem = isMissingRule(mistake) ? `lacks the rule ${place}` : `has an invalid rule at ${place}`;
       const message = `${space.name} is unavailable: config.yaml ${problem}`;
-      throw new NotAvailableError({ message });
+      throw new NotSetUpError({ message, client_message: `${space.name} is unavailable: ${askOperator}` });
     }
 
     if (path === null || bypasses(this.#bypassed, space)) return everyRow;

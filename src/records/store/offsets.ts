@@ -18,39 +18,50 @@ export async function skipRows(
 ): Promise<ReadResults['page']> {
   if (offset > maxSkippedRows) {
     const canNodeSkip = !isSelectOnly && read.space.shardingKey === null;
-    const advice = canNodeSkip ? adviseOnIndex(read) : '';
-    const message = `This list must read the rows that it skips, so its offset may be ${maxSkippedRows} at most: page with after, reverse the order, or narrow the filter${advice}`;
-    throw new GraphQLError(message, {
+    const { declaration, order } = canNodeSkip ? adviseOnIndex(read) : {};
+    const message = `This list must read the rows that it skips, so its offset may be ${maxSkippedRows} at most: page with after, reverse the order, or narrow the filter`;
+    const error = new GraphQLError(message + formatSteps([declaration, order]), {
       extensions: { code: 'LIMIT_EXCEEDED', limit: 'offset', max: maxSkippedRows },
     });
+    const clientMessage = declaration === undefined ? error.message : message;
+    throw Object.assign(error, { clientMessage });
   }
 
   const page = await readPage({ ...read, limit: offset + read.limit });
   return { ...page, rows: page.rows.slice(offset) };
 }
 
-/** Returns a sentence to append, which names the index that would apply the offset. Empty if no further index or other order helps. */
-function adviseOnIndex(read: Read<'page'>): string {
+/** Returns a sentence to append to the message. Empty without steps. */
+function formatSteps(steps: readonly (string | undefined)[]): string {
+  const text = steps.filter((step) => step !== undefined).join(', and ');
+  return text && `. From Tarantool 3.3 on, an index of memtx can skip the rows: ${text}`;
+}
+
+/** The steps that would let an index apply the offset. Both are absent if no further index or other order helps. */
+interface IndexAdvice {
+  /** What the operator must declare. */
+  readonly declaration?: string | undefined;
+  /** How the client must sort. */
+  readonly order?: string | undefined;
+}
+
+function adviseOnIndex(read: Read<'page'>): IndexAdvice {
   const { space, order } = read;
   const tested = classifyTestedFields(read);
   const hasMixedDirections = order.thenBy?.some(({ isReversed }) => isReversed) === true;
-  if (tested === null || hasMixedDirections) return '';
+  if (tested === null || hasMixedDirections) return {};
 
   const { fixed, ranged } = tested;
   const sorted = order.parts.filter((field) => !fixed.includes(field));
   const needsOtherOrder = ranged !== undefined && ranged !== sorted[0];
   const fields = withoutTrailingKey([...fixed, ...(needsOtherOrder ? [ranged] : sorted)], space);
 
-  const steps: string[] = [];
-  if (!isDeclaredIndex(fields, fixed, space)) {
-    const index = { fields: fields.map(({ name }) => name), is_order: fields.length > 1 };
-    steps.push(
-      `declare ${formatIndexDeclaration(index)} in the space ${space.renamedTo ?? space.name} of config.yaml`,
-    );
-  }
-  if (needsOtherOrder) steps.push(`sort by ${ranged.graphqlName}`);
-  if (steps.length === 0) return '';
-  return `. From Tarantool 3.3 on, an index of memtx can skip the rows: ${steps.join(', and ')}`;
+  const index = { fields: fields.map(({ name }) => name), is_order: fields.length > 1 };
+  const declaration = `declare ${formatIndexDeclaration(index)} in the space ${space.renamedTo ?? space.name} of config.yaml`;
+  return {
+    declaration: isDeclaredIndex(fields, fixed, space) ? undefined : declaration,
+    order: needsOtherOrder ? `sort by ${ranged.graphqlName}` : undefined,
+  };
 }
 
 /** The operators whose matches are ranges of an index: `is_interval` in read/conditions.lua. */

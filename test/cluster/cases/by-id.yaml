@@ -55,7 +55,7 @@ cases:
     request: '{ planet(id: 3, read: { consistency: LINEARIZABLE }) { name } }'
     data: { planet: { name: Earth } }
     except:
-      plain: { errors: [{ code: NOT_AVAILABLE, message: roles.records }] }
+      plain: { errors: [{ code: NOT_AVAILABLE, message: read with LEADER }] }
   a named node answers for its shard, and the leader for another:
     request: '{ a: planet(id: 2, read: { node: "a1" }) { name } b: planet(id: 3, read: { node: "a1" }) { name } }'
     data: { a: { name: Venus }, b: { name: Earth } }

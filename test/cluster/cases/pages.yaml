@@ -147,4 +147,4 @@ cases:
     ids: [1, 3, 5]
     except:
       sharded: { errors: [{ code: BAD_USER_INPUT }] }
-      plain: { errors: [{ code: NOT_AVAILABLE, message: roles.records }] }
+      plain: { errors: [{ code: NOT_AVAILABLE, message: read with LEADER }] }

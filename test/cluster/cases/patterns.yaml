@@ -41,7 +41,7 @@ cases:
   a preset must match too:
     request: 'mutation { addPlate(input: { id: 4, plateCode: "D-4" }) { bookmark } }'
     claims: { office: North 1 }
-    errors: [{ code: BAD_USER_INPUT, message: input.issuer must match }]
+    errors: [{ code: BAD_USER_INPUT, message: 'input was refused: issuer must match' }]
 
   a filter need not match:
     - { list: 'plates(filter: { plateCode: { startsWith: "B" } })', ids: [2] }

@@ -242,5 +242,5 @@ cases:
   a mistake closes its space alone:
     claims: *ann
     request: '{ vault(id: 1) { id } handle(id: 1) { name } }'
-    errors: [{ code: NOT_AVAILABLE, message: spaces.vaults.read.ownr }]
+    errors: [{ code: NOT_AVAILABLE, message: vaults is unavailable }]
     data: { vault: null, handle: { name: annie } }

@@ -143,7 +143,7 @@ test('the outcomes of writes cannot be declared as an existing space', async () 
 
 test('a required field that is not declared prevents new rows, and survives an update', async () => {
   const message = 'a new row of files needs fields that are not declared: {name: weight, type: double}';
-  expect(await add('files', [2, 'AA=='])).toMatchObject({ code: 'INVALID_WRITE', message });
+  expect(await add('files', [2, 'AA=='])).toMatchObject({ code: 'NOT_AVAILABLE', message });
   expect(await problems()).toContain(`spaces.files: ${message}`);
   expect(await write('update', 'files', { id: 1, changes: { bytes: '/w==' } })).toMatchObject({
     rows: [[1, '/w==']],

@@ -119,9 +119,7 @@ test('each space that lacks a rule is closed', async () => {
   expect(await mutate(bob, 'updateArticle', 'id: 1, author: "bob"')).toEqual(['NOT_AVAILABLE']);
   expect(await mutate(bob, 'removeComment', 'id: 1')).toEqual(['NOT_AVAILABLE']);
   const { errors } = await bob.post('{ comment(id: 1) { id } }');
-  expect(errors?.[0]?.message).toBe(
-    'comments is unavailable: config.yaml lacks the rule spaces.comments.read',
-  );
+  expect(errors?.[0]?.message).toMatch(/^comments is unavailable: ask the operator/);
 });
 
 test('the write permission alone adds rows, and neither updates nor removes them', async () => {

@@ -108,7 +108,7 @@ const ordinaryNumbers: readonly [field: Field, number: string, stored: unknown][
 /** Returns a value that `JSON.stringify` writes with these digits. */
 const toRawJson = (json: string): unknown =>
   JSON.parse(json, (_key, value: unknown, context?: { source?: string }) =>
-    typeof value === 'number' ? Reflect.get(JSON, 'rawJSON')(context?.source) : value,
+    typeof value === 'number' ? JSON.rawJSON(String(context?.source)) : value,
   );
 
 const fetchText = async (path: string, init?: RequestInit): Promise<string> =>

@@ -58,7 +58,7 @@ test('such a node only removes rows, until a reload raises its memory', async ()
     gateway.ask('mutation { addEmployee(input: { name: "A", position: "B", salary: 1 }) { __typename } }');
   await cluster().evaluate(name, `require('config'):reload()`);
   await expect(add()).rejects.toMatchObject({
-    message: expect.stringContaining('release a higher memtx.memory'),
+    message: expect.stringContaining('Try again later'),
   });
   await gateway.ask('mutation { removeEmployee(input: { id: 100 }) { __typename } }');
   await gateway.ask(

@@ -57,7 +57,7 @@ test('npm start prints them with what to do', async () => {
 
 test('the error of a request for a space that is not served names the field', async () => {
   await expect(place.query('{ offices { nodes { id } } }')).rejects.toThrow(
-    /cannot serve part of this request: it cannot apply \S*spaces\.offices\.fields\[1\]; .*check/,
+    /cannot serve part of this request: it cannot apply \S*spaces\.offices\.fields\[1\]; .*Try again later/,
   );
 });
 

@@ -173,12 +173,15 @@ test('a small space is read without its index, which check names', async () => {
   expect(await run(['check'], environment)).toMatchObject({ code: 0 });
 });
 
-test('requests for a large space name a dropped index, and the printed statement restores it', async () => {
+test('requests for a large space fail without their index, and the logged statement restores it', async () => {
   await onNode('box.space.events.index[1]:drop()');
   const query = '{ a: events(first: 1 orderBy: {field: KIND}) { nodes { id } } }';
   const count = '{ events(filter: {kind: {eq: "seen"}}) { totalCount } }';
-  const [statement = 'none'] = /box\.space.*\}\)/.exec((await ask(gateway, query)).errors[0].message) ?? [];
-  expect((await ask(gateway, count)).errors[0].message).toContain(statement);
+  for (const refused of [query, count])
+    expect((await ask(gateway, refused)).errors[0].message).toMatch(/narrow the filter$/);
+  const findStatement = () => /box\.space\['events'].*?\}\)/.exec(gateway.output)?.[0];
+  await expect.poll(findStatement).toBeDefined();
+  const statement = String(findStatement());
   expect(await (await fetch(`${gateway.url}/operations.json`)).text()).toContain('index: true for kind');
   await onNode(statement);
   expect(await ask(gateway, query)).toEqual({ data: { a: { nodes: [{ id: '1' }] } } });

@@ -68,8 +68,9 @@ describe('in select-only mode', () => {
   ])('%s is refused', async (query) => {
     const { errors } = await ask(gateway, query);
     expect(errors).toMatchObject([
-      { message: expect.stringContaining('as fields[2]'), extensions: { code: 'NOT_AVAILABLE' } },
+      { message: expect.stringContaining('ask the operator'), extensions: { code: 'NOT_AVAILABLE' } },
     ]);
+    await expect.poll(() => gateway.output).toContain('as fields[2]');
   });
 
   test('check names each of these spaces', async () => {
@@ -90,7 +91,7 @@ describe('in select-only mode', () => {
       path: `${folder}/console`,
       signal: AbortSignal.timeout(10_000),
     });
-    expect((await ask(gateway, query)).errors[0].message).toContain('as fields[2]');
+    expect((await ask(gateway, query)).errors[0].message).toContain('ask the operator');
   });
 });
 

@@ -46,6 +46,7 @@ beforeAll(() =>
     box.space.employees:insert({1, 'ann', 1, 2})`),
 );
 
+const notServed = 'NOT_AVAILABLE';
 const refusal = (text: string) => ({ code: 1, output: expect.stringContaining(text) });
 
 /** Asks a new gateway, which has the file that is on the hosts. */
@@ -115,16 +116,17 @@ describe('the list of a reference without inverse', () => {
 
   test('is not served to a gateway that starts with the swapped lines, or gets them by SIGHUP', async () => {
     await save(employees(former, current));
-    expect(JSON.stringify(await askAsAnn(departments))).toContain(swapped);
+    expect(JSON.stringify(await askAsAnn(departments))).toContain(notServed);
     const list = '{ department(id: 2) { employees { totalCount } } }';
     gateway().signal('SIGHUP');
-    await expect.poll(async () => JSON.stringify(await post(list)), { timeout: 30_000 }).toContain(swapped);
+    await expect.poll(async () => JSON.stringify(await post(list)), { timeout: 30_000 }).toContain(notServed);
+    await expect.poll(() => gateway().output).toContain(swapped);
   });
 
   test('is not served by nodes that restart with the swapped lines, until the file is as before', async () => {
     await restartNode();
     await restartNode();
-    expect(JSON.stringify(await askAsAnn(departments))).toContain(swapped);
+    expect(JSON.stringify(await askAsAnn(departments))).toContain(notServed);
     expect(await command('check')).toEqual(refusal(swapped));
     await release({});
     expect(await askAsAnn(departments)).toEqual(ownDepartment);
@@ -147,9 +149,9 @@ describe('a field of an existing space without a format', () => {
   test('keeps its position if the line before it is deleted', async () => {
     const advice = 'keep each line in its place. To hide pin, add "read: false, write: false" to its line';
     expect(await plan(cards('id:unsigned city:string'))).toEqual(refusal(`${moved}; ${advice}`));
-    expect(JSON.stringify(await askAsAnn(city))).toContain(moved);
+    expect(JSON.stringify(await askAsAnn(city))).toContain(notServed);
     await restartNode();
-    expect(JSON.stringify(await askAsAnn(city))).toContain(moved);
+    expect(JSON.stringify(await askAsAnn(city))).toContain(notServed);
     await release({});
   });
 

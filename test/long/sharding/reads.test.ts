@@ -94,7 +94,13 @@ test.each([
   async (old, wrong, text) => {
     const path = join(cluster().nodes.directory, 'wrong.yaml');
     await writeFile(path, (await readFile(cluster().nodes.definition.path, 'utf8')).replace(old, wrong));
-    const other = await startGateway(cluster().nodes, { CLUSTER_CONFIG: path });
+    const log: string[] = [];
+    const logOutput = { write: (line: string) => log.push(line) };
+    const other = await startGateway(
+      cluster().nodes,
+      { CLUSTER_CONFIG: path, LOG_LEVEL: 'warn' },
+      { logOutput },
+    );
     onTestFinished(() => other.stop());
     const { parts: stored } = await ask('{ parts(filter: { line: { eq: 20 } }) { nodes { id } } }');
     const id = JSON.stringify(stored.nodes[0].id);
@@ -103,9 +109,10 @@ test.each([
       '{ parts(filter: { line: { eq: 20 } }) { totalCount } }',
       `mutation { removePart(input: { id: ${id} }) { bookmark } }`,
     ]) {
-      const refusal = { message: expect.stringContaining(text), extensions: { code: 'NOT_AVAILABLE' } };
+      const refusal = { extensions: { code: 'NOT_AVAILABLE' } };
       await expect(other.ask(query)).rejects.toMatchObject(refusal);
     }
+    expect(log.find((line) => line.includes('A request has failed'))).toContain(text);
   },
 );
 

@@ -74,12 +74,14 @@ async function mutate(name: string, input: object): Promise<string> {
   );
 }
 
+const log: string[] = [];
 const isTaken = expect.stringContaining('has the same');
 
 beforeAll(async () => {
   await waitForSchema(cluster());
   await cluster().evaluate('a1', createSpaces);
-  gateway = await startGateway(cluster());
+  const logOutput = { write: (line: string) => log.push(line) };
+  gateway = await startGateway(cluster(), { LOG_LEVEL: 'warn' }, { logOutput });
 });
 afterAll(() => gateway.stop());
 
@@ -99,10 +101,9 @@ test.each(Object.entries(valuesByType))(
   },
 );
 
-test('a space of another program refuses writes until it has the index that the message names', async () => {
-  const [, statement] =
-    /a unique key with a condition needs an index: (.*\}\))/.exec(await mutate('addCard', { code: 'a' })) ??
-    [];
+test('a space of another program refuses writes until it has the index that the log names', async () => {
+  expect(await mutate('addCard', { code: 'a' })).toContain('ask the operator');
+  const [, statement] = /a unique key with a condition needs an index: (.*\}\))/.exec(log.join('')) ?? [];
   await cluster().evaluate('a1', String(statement));
   expect([await mutate('addCard', { code: 'a' }), await mutate('addCard', { code: 'a' })]).toEqual([
     'applied',

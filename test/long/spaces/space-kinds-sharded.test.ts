@@ -83,5 +83,8 @@ const refusal = () =>
 
 test('a space whose application computes other buckets is not served', async () => {
   await onEachShard(insertRow, foreign[0], 1);
-  expect(await waitFor('the space is refused', refusal)).toContain('not the strcrc32 of the sharding_key');
+  expect(await waitFor('the space is refused', refusal)).toContain('ask the operator');
+  const readProblems = async () =>
+    JSON.stringify(await gateway().ask('{ topologies { declarationProblems { message } } }'));
+  await expect.poll(readProblems, { timeout: 10_000 }).toContain('not the strcrc32 of the sharding_key');
 });

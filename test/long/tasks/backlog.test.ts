@@ -149,7 +149,7 @@ test('a full backlog refuses writes to its space, also by a cascade, but not tho
   await overfill();
 
   const refusal = { extensions: { code: 'TASK_QUEUE_FULL', task: 'onUser', retryable: true } };
-  await expect(addUser()).rejects.toThrow('employee-gateway tasks skip --kind onUser');
+  await expect(addUser()).rejects.toThrow(/Try again later$/);
   const removal = gateway.ask('mutation { removeTeam(input: { id: 1 }) { bookmark } }');
   await expect(removal).rejects.toMatchObject(refusal);
   await gateway.ask('mutation { updateTeam(input: { id: 1, name: "Blue" }) { bookmark } }');

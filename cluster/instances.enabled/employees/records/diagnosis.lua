@@ -1,6 +1,7 @@
 -- records.diagnosis(): the configuration and state of this node, for `employee-gateway check`. Changes nothing.
 local clock = require('clock')
 local expiry = require('records.expiry.expiry')
+local key_sequences = require('records.catalog.key_sequences')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
 local pending_reasons = require('records.rebuild.pending_reasons')
@@ -54,6 +55,19 @@ local function durable_spaces()
     return list
 end
 
+-- The writable spaces of other programs whose new rows must bring their ids: {space, statement}.
+local function missing_sequences()
+    local list = {}
+    for name, space in pairs(spaces.catalog().served) do
+        local statement = space.is_existing and not space.is_read_only and key_sequences.find_missing(space)
+        if statement then
+            table.insert(list, {space = name, statement = statement})
+        end
+    end
+    table.sort(list, function(a, b) return a.space < b.space end)
+    return list
+end
+
 -- True if Tarantool 3 is newer than its system spaces. It tells that only by an alert.
 local function needs_schema_upgrade()
     local alerts = leadership.has_synchronous_spaces() and require('config'):info().alerts or {}
@@ -78,6 +92,7 @@ local function diagnosis()
         public_rights = public_role.excess_privileges(),
         spaces = durable_spaces(),
         schema = {version = schema.version, stored = schema.stored_version(), problems = problems.texts(schema.problems())},
+        missing_sequences = missing_sequences(),
         sharding_conflict = shard.conflict(),
         untested_config_version = withheld_spaces.find_untested_version(),
         expiry = expiry.report(),

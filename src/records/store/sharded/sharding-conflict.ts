@@ -1,4 +1,4 @@
-import { NotAvailableError } from '../../../replicaset/errors.js';
+import { NotSetUpError } from '../../../replicaset/errors.js';
 import { findBucketStatus } from '../../../replicaset/view.js';
 import type { Shard } from '../../../shards/shards.js';
 import type { BucketStatus } from '../../../tarantool/node-status.js';
@@ -44,7 +44,7 @@ export function findKeyConflict(space: Space, { keys }: BucketStatus): string | 
   return `${space.name} has ${nodeKey} on the nodes, but ${gatewayKey} in CLUSTER_CONFIG`;
 }
 
-/** @throws NotAvailableError if the shard computes other buckets for the rows of the space than the gateway does */
+/** @throws NotSetUpError if the shard computes other buckets for the rows of the space than the gateway does */
 export function assertSameSharding(space: Space, { replicaSet }: Shard, bucketCount: number): void {
   const status = findBucketStatus(replicaSet.view);
   // If only the gateway or only the nodes have a sharding key for the space, the nodes refuse the request themselves. The
@@ -56,5 +56,5 @@ export function assertSameSharding(space: Space, { replicaSet }: Shard, bucketCo
     status.count === bucketCount
       ? findKeyConflict(space, status)
       : `The nodes have ${status.count} buckets, but CLUSTER_CONFIG has ${bucketCount}`;
-  if (conflict !== null) throw new NotAvailableError({ message: `${conflict}: ${sameConfigAdvice}` });
+  if (conflict !== null) throw new NotSetUpError({ message: `${conflict}: ${sameConfigAdvice}` });
 }

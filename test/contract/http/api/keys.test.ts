@@ -137,7 +137,7 @@ test('what the cluster lacks fails only the requests that need it', async () => 
   const stored = createRecords();
   vi.spyOn(gateway.replicaSet.records, 'call').mockImplementation((request, now) =>
     request.op === 'write' || JSON.stringify(request).includes('"descending":true')
-      ? { status: 'rejected', ...lack }
+      ? { status: 'rejected', ...lack, client_message: lack.message }
       : stored.call(request, now),
   );
   expect(await ask(addCopy)).toEqual(lack);

@@ -6,7 +6,9 @@ import { startGateway, type GatewayUnderTest } from '../gateway-under-test.js';
 
 /* The fake nodes skip no rows, like Tarantool 2.6. */
 
-const fields = fieldsOf('id:unsigned shop:unsigned desk:unsigned total:unsigned', { shop: { index: true } });
+const fields = fieldsOf('id:unsigned shop:unsigned desk:unsigned total:unsigned till:unsigned', {
+  shop: { index: true },
+});
 const spaces = declare({
   sales: { fields, indexes: [['total', 'shop']] },
   refunds: { fields, read: { shop: { claim: 'shop' } } },
@@ -27,7 +29,7 @@ const noAdvice = /narrow the filter$/;
 
 test.each([
   ['sales', 'filter: { desk: { eq: 1 } }', /declare index: true for desk in the space sales of config.yaml$/],
-  ['sales', 'orderBy: { field: DESK }', 'declare index: true for desk'],
+  ['sales', 'orderBy: { field: TILL }', 'declare index: true for till'],
   [
     'sales',
     'filter: { desk: { eq: 1 }, shop: { gt: 1 } }, orderBy: { field: SHOP }',
@@ -42,6 +44,12 @@ test.each([
   ['sales', 'filter: { desk: { gt: 1 }, total: { gt: 1 } }', noAdvice],
   ['sales', 'filter: { desk: { eq: 1 }, not: { total: { gt: 1 } } }', noAdvice],
 ])('a large offset of %s(%s) gets the advice %s', async (list, args, advice) => {
+  const earlierLog = gateway.logged();
   const { body } = await gateway.post(`{ ${list}(offset: 10001, ${args}) { nodes { id } } }`);
-  expect(body.errors?.[0]?.message).toMatch(advice);
+  const message = body.errors?.[0]?.message;
+  expect(message).not.toContain('config.yaml');
+
+  // The declaration of an index is for the operator.
+  const logged = /"A request has failed: (.*)"/.exec(gateway.logged().slice(earlierLog.length))?.[1];
+  expect(logged ?? message).toMatch(advice);
 });

@@ -190,7 +190,7 @@ test.for(kinds.filter((kind) => !isFollowed(kind)))('$name spaces are refused', 
   expect(data).toBeUndefined();
   expect(errors).toMatchObject([
     kind.traits.includes('plain')
-      ? { extensions: { code: 'NOT_AVAILABLE' }, message: expect.stringContaining('role') }
+      ? { extensions: { code: 'NOT_AVAILABLE' }, message: expect.stringContaining('do not record changes') }
       : { extensions: { code: 'CHANGES_NOT_RECORDED' }, message: expect.stringContaining('notes') },
   ]);
 });

@@ -301,7 +301,8 @@ describe('the checks of the cluster', () => {
       new Set(
         Object.keys(all).filter(
           (item) =>
-            !(item in shardingChecks) && !['expiry', 'rebuild', 'start-hook', 'config-reader'].includes(item),
+            !(item in shardingChecks) &&
+            !['expiry', 'rebuild', 'sequences', 'start-hook', 'config-reader'].includes(item),
         ),
       ),
     );

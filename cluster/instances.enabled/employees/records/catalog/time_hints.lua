@@ -83,7 +83,8 @@ function time_hints.check_scan(space, order, filter)
         local may_be_in_filter = filter.by_number[field.number] or filter.clauses
         local is_used = is_in_order or may_be_in_filter
         if is_used and time_hints.has_misplaced_row(index) then
-            validation.lack(('%s: change it in %s.%s'):format(UNSEARCHABLE, space.name, field.name))
+            validation.lack(('%s: change it in %s.%s'):format(UNSEARCHABLE, space.name, field.name),
+                UNSEARCHABLE .. ': filter and sort by other fields')
         end
     end
 end

@@ -30,6 +30,8 @@ local function camel(name)
     return (names.snake(name):gsub('_(%w)', string.upper))
 end
 
+names.camel = camel
+
 -- office_room -> OfficeRoom
 local function pascal(name)
     return (camel(name):gsub('^%l', string.upper))

@@ -76,7 +76,8 @@ end
 -- So with shards, a list of a space whose primary index is a hash index needs another order.
 function Coverage:check_continuation(query)
     if query.after ~= nil and query.path.is_hash_order and self.covered.text ~= self.wanted then
-        validation.lack('counting while buckets move ' .. needs.index(self.space, self.space.key))
+        validation.lack('counting while buckets move ' .. needs.index(self.space, self.space.key),
+            'These rows cannot be counted while they move between shards: try again later')
     end
 end
 

@@ -51,9 +51,10 @@ local function build_hash_path(query)
     local space = query.space
     local primary = space.indexes[1]
     if query.descending or query.before ~= nil then
-        validation.lack('reading backwards ' .. needs.index(space, space.key))
+        validation.lack('reading backwards ' .. needs.index(space, space.key), 'This list cannot be read backwards: page with first and after')
     elseif query.after ~= nil and primary.handle:get(binary.pack(query.after)) == nil then
-        validation.lack('continuing a list after a removed row ' .. needs.index(space, space.key))
+        validation.lack('continuing a list after a removed row ' .. needs.index(space, space.key),
+            'This list cannot continue after a removed row: start the list again')
     end
     local path = paths.whole(primary)
     path.depth = #query.parts
@@ -73,7 +74,7 @@ local function choose_path(query, compiled)
     if #query.order.fields > 0 then
         return paths.find_skip_scan(compiled, query.parts) or paths.find_unsorted(compiled) or paths.whole(primary)
     elseif primary.is_tree then
-        validation.lack('this order ' .. needs.index(space, space.key))
+        validation.lack('this order ' .. needs.index(space, space.key), 'No index serves this order: choose another order')
     end
     return build_hash_path(query)
 end

@@ -41,7 +41,7 @@ end
 local function require_join_index(space, field)
     local index = find_join_index(space, field)
     if index == nil and space.is_existing then
-        validation.lack('this filter ' .. needs.index(space, {field}))
+        validation.lack('this filter ' .. needs.index(space, {field}), ('No index serves this filter on related rows: read %s first'):format(space.name))
     elseif index == nil then
         validation.explain(('The leader has not created the index of %s.%s yet'):format(space.name, field.name))
     end

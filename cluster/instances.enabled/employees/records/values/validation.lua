@@ -26,14 +26,20 @@ function validation.explain(message)
     error(validation.unsupported(message), 0)
 end
 
--- The reply to a request that needs something which only the owner of the cluster can add. The message says how.
-function validation.not_available(message)
-    return {status = 'rejected', code = 'NOT_AVAILABLE', message = message}
+-- The reply to a request that needs something which only the owner of the cluster can add. The message says how, and goes to the
+-- gateway's log. A client gets only `client_message`, which says what it can do, or else is told to ask the operator.
+function validation.not_available(message, client_message)
+    return {status = 'rejected', code = 'NOT_AVAILABLE', message = message, client_message = client_message}
 end
 
--- Aborts parse() below with that reply.
-function validation.lack(message)
-    error(validation.not_available(message), 0)
+-- Like not_available(), if the request itself must change. Clients get the message.
+function validation.not_possible(message)
+    return validation.not_available(message, message)
+end
+
+-- Aborts parse() below with the reply of not_available().
+function validation.lack(message, client_message)
+    error(validation.not_available(message, client_message), 0)
 end
 
 -- Refuses a key of `given` that is not in the set `known`. `given` may be nil or null.

@@ -135,7 +135,8 @@ function wire.parse_key(fields, given)
     local key = {}
     for i, field in ipairs(fields) do
         if type(given[i]) == 'table' or field.type.lacks and field.type.lacks(given[i]) then
-            validation.lack(('a list cannot continue after a row whose %s is no %s'):format(field.name, field.type_name))
+            local message = ('a list cannot continue after a row whose %s is no %s'):format(field.name, field.type_name)
+            validation.lack(message, message .. ': choose another order')
         end
         key[i] = given[i] ~= nil and field.type.parse(given[i]) or given[i]
     end

@@ -88,7 +88,7 @@ local function inherit_values(target, reference)
         local value = parent and field_values.get(parent, pair.target)
         if value ~= nil and refers_to_other_engine(space, pair.own) then
             local message = '%s.%s refers to a space of the other engine, so a child cannot take it from its parent: give its value'
-            return validation.not_available(message:format(space.declared_name, pair.own.name))
+            return validation.not_possible(message:format(space.declared_name, pair.own.name))
         elseif value ~= nil then
             row[pair.own.number] = pair.own.type.parse(wire.value(pair.target.type, value))
         end

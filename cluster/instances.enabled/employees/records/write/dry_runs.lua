@@ -85,7 +85,7 @@ function dry_runs.apply(write, scope)
     local request, transaction = write.request, write.step.transaction
     local has_steps = #transaction.targets > 0 or write.request.open_run ~= nil
     if not triggers.is_observed_at_once() and has_steps and has_search(request.reads) then
-        return validation.not_available('While a space has a trigger of another program, code cannot search after it has written')
+        return validation.not_possible('While a space has a trigger of another program, code cannot search after it has written')
     end
     transaction.given.now = transaction.given.now or stamps.now_ms()
     local written = transactions.apply_steps(transaction)

@@ -239,7 +239,7 @@ function guards.solve_again(targets)
         -- The open transaction cannot read the other engine, so the earlier results must do. They are insufficient only for a new
         -- child (a row with a `reference` to its parent), whose parent may not have existed then.
         if first_write.reference then
-            return validation.not_available('new children cannot have rules that read both memtx and vinyl')
+            return validation.not_possible('new children cannot have rules that read both memtx and vinyl: add them in a later mutation')
         end
         return nil
     end

@@ -6,9 +6,10 @@ local children = require('records.write.children')
 local constraints = require('records.write.constraints')
 local ids = require('records.write.ids')
 local indexes = require('records.catalog.indexes')
+local key_sequences = require('records.catalog.key_sequences')
 local later_rows = require('records.tasks.later_rows')
+local names = require('records.declaration.names')
 local orders = require('records.read.orders')
-local problems = require('records.declaration.problems')
 local rejections = require('records.write.rejections')
 local row_constraints = require('records.write.row_constraints')
 local stamps = require('records.values.stamps')
@@ -20,22 +21,12 @@ local wire = require('records.values.wire')
 -- An id that a client gives advances the sequence of the index. From here on, too few exact numbers would remain for its owner.
 local MAX_GIVEN_ID = 2 ^ 52
 
--- The sequences of two shards would give the same ids.
-local function has_sequence(space, field)
-    local primary = box.space[space.name].index[0]
-    return space.sharding_key == nil and primary.sequence_id ~= nil and primary.sequence_fieldno == field.number
-end
-
-local function missing_key(space, field)
+local function refuse_missing_key(space, field)
     local message = ('a new row of %s needs its %s'):format(space.name, field.name)
-    if #space.key > 1 or space.sharding_key ~= nil or (field.type_name ~= 'unsigned' and field.type_name ~= 'integer') then
-        return message
-    end
-    local primary = box.space[space.name].index[0]
-    local start = primary.type == 'TREE' and ('(s.index[0]:max() or {[%d] = 0})[%d] + 1'):format(field.number, field.number)
-        or ('s:pairs():reduce(function(last, row) return math.max(last, row[%d]) end, 0) + 1'):format(field.number)
-    return ("%s, or a sequence: local s = %s s.index[0]:alter({sequence = box.schema.sequence.create('%s_seq', {start = %s}).id})")
-        :format(message, problems.in_lua(space), space.name, start)
+    local statement = key_sequences.find_missing(space)
+    local client_message = ('The database generates no %s for a new row of %s: give it in the input')
+        :format(names.camel(field.name), space.declared_name)
+    validation.lack(statement and ('%s, or a sequence: %s'):format(message, statement) or message, client_message)
 end
 
 -- Before the transaction: refuses a row whose key cannot be generated, or would use up a sequence.
@@ -47,9 +38,9 @@ local function check_key(space, row, reference)
         local value = row[field.number]
         local is_from_parent = field == reference or children.inherits(space, row, reference, field)
         local is_completed = is_from_parent or field.type_name == 'uuid' or field.number == space.bucket_number
-        if value == nil and not is_completed and not has_sequence(space, field) then
-            validation.lack(missing_key(space, field))
-        elseif value ~= nil and has_sequence(space, field) then
+        if value == nil and not is_completed and not key_sequences.generates(space, field) then
+            refuse_missing_key(space, field)
+        elseif value ~= nil and key_sequences.generates(space, field) then
             local sequence = box.space._sequence:get(box.space[space.name].index[0].sequence_id)
             if tonumber(value) > math.min(tonumber(sequence.max) / 2, MAX_GIVEN_ID) then
                 error(rejections.invalid(('this %s would use up the sequence of %s; omit it'):format(field.name, space.name)), 0)
@@ -104,8 +95,8 @@ end
 
 -- Returns the sequence of the primary index, or refuses the request.
 local function require_sequence(space)
-    if not has_sequence(space, space.key[1]) then
-        validation.lack(missing_key(space, space.key[1]))
+    if not key_sequences.generates(space, space.key[1]) then
+        refuse_missing_key(space, space.key[1])
     end
     return find_sequence(space)
 end
@@ -143,7 +134,7 @@ local function complete_key(space, row, write)
         return nil
     end
     local first = space.key[1]
-    if row[first.number] == nil and next(write.given_ids or {}) ~= nil and has_sequence(space, first) then
+    if row[first.number] == nil and next(write.given_ids or {}) ~= nil and key_sequences.generates(space, first) then
         row[first.number] = skip_given_ids(space, write.given_ids) or box.NULL
     end
     local is_given = true
@@ -159,7 +150,7 @@ end
 -- Returns the row, or nil and a rejection. `write.known` is from constraints.look_ahead().
 local function add_row(space, write)
     if space.add_obstacle then
-        return nil, rejections.invalid(space.add_obstacle)
+        return nil, validation.not_available(space.add_obstacle)
     end
     local row = write.row
     -- A further attempt must not find the values that this attempt generates.

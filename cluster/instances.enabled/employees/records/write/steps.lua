@@ -127,7 +127,8 @@ end
 local function add_space(parsed, space)
     local first = parsed.first_space or space
     if space ~= nil and space.is_vinyl ~= first.is_vinyl then
-        validation.lack(('one transaction cannot write to %s and %s: their engines differ'):format(first.name, space.name))
+        local message = ('one transaction cannot write to %s and %s: their engines differ'):format(first.name, space.name)
+        validation.lack(message, message .. ', so send a mutation for each')
     end
     parsed.first_space = first
 end

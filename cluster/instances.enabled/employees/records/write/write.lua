@@ -142,7 +142,7 @@ end
 -- Returns why a write with tasks cannot run now, or nil.
 local function prepare_tasks(is_vinyl)
     if is_vinyl then
-        return validation.not_available('A task cannot be enqueued or completed in a transaction with a space in vinyl')
+        return validation.not_possible('A task cannot be enqueued or completed in a transaction with a space in vinyl')
     end
     return task_storage.open()
 end
