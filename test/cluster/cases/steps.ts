@@ -124,7 +124,7 @@ function errorsWithoutRole({ errors }: Answer, { data }: Response): Answer['erro
   if (errors?.every(({ code }) => refusalsOfGateway.has(code))) return errors;
   return Object.keys(data ?? { none: null }).map((field) => ({
     code: 'NOT_AVAILABLE',
-    message: 'roles.records',
+    message: 'can only read this cluster',
     path: [field],
   }));
 }
