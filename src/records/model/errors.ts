@@ -301,9 +301,9 @@ export class ScanUnfinishedError extends StoreError implements AdvisingError {
 
   constructor(index?: AdvisedIndex) {
     const details = index ? { space: index.space, fields: index.fields } : {};
-    const describe = (advice: string) => `The deadline passed while rows were being examined: ${advice}`;
-    super('DEADLINE_EXCEEDED', describe(adviseOnScan(index)), details);
-    this.clientMessage = describe(narrowFilterAdvice);
+    const problem = 'The deadline passed while rows were being examined';
+    super('DEADLINE_EXCEEDED', `${problem}: ${adviseOnScan(index)}`, details);
+    this.clientMessage = `${problem}: ${narrowFilterAdvice}`;
   }
 }
 

@@ -202,10 +202,10 @@ test.each([
   '{"count":{"gt":0.99999999999999999999}}',
 ])('the filter %s is refused in a URL', async (filter) => {
   const query = 'query ($f: ThingFilter) { things(filter: $f) { totalCount } }';
-  const byGet = new URLSearchParams({ query, variables: `{"f":${filter}}` });
+  const byGet = new URLSearchParams({ query, variables: `{"f":${filter}}` }).toString();
   const headers = { 'apollo-require-preflight': 'true' };
   expect(await fetchText(`/graphql?${byGet}`, { headers })).toContain('BAD_USER_INPUT');
-  expect(await fetchText(`/export/things.csv?${new URLSearchParams({ filter })}`)).toContain(
+  expect(await fetchText(`/export/things.csv?filter=${encodeURIComponent(filter)}`)).toContain(
     'BAD_USER_INPUT',
   );
 });

@@ -76,6 +76,9 @@ test.each(built)('$name is read and written, and its rows move in between', asyn
   await expectReadAndWritten(space, { gateway: gateway(), whileFilled: () => moveRowsOf(kind) });
 });
 
+const readProblems = async () =>
+  JSON.stringify(await gateway().ask('{ topologies { declarationProblems { message } } }'));
+
 const refusal = () =>
   gateway()
     .ask('{ parcels { totalCount } }')
@@ -84,7 +87,5 @@ const refusal = () =>
 test('a space whose application computes other buckets is not served', async () => {
   await onEachShard(insertRow, foreign[0], 1);
   expect(await waitFor('the space is refused', refusal)).toContain('ask the operator');
-  const readProblems = async () =>
-    JSON.stringify(await gateway().ask('{ topologies { declarationProblems { message } } }'));
   await expect.poll(readProblems, { timeout: 10_000 }).toContain('not the strcrc32 of the sharding_key');
 });

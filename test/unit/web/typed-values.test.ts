@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { getInputKind } from '../../../web/console/state/inputs.js';
 import { parseInputText, explainInvalidText } from '../../../web/console/state/values.js';
 
 /* What people type into the inputs of the console, on any keyboard. */
@@ -152,4 +153,12 @@ describe('a date', () => {
       { numRuns: 500, seed: 59 },
     );
   });
+});
+
+test('a JSON input refuses an integer that the browser would round', () => {
+  const { parse, problem } = getInputKind({ input: 'json' });
+  const rounded = '{"a": 123456789012345678901234}';
+  expect(parse(rounded)).toBeNull();
+  expect(problem?.(rounded)).toBe('Put 123456789012345678901234 in quotes, or it would be rounded.');
+  expect(parse('["123456789012345678901234", 0.10000000000000001]')).toBe('["123456789012345678901234",0.1]');
 });

@@ -33,19 +33,19 @@ const texts = fc.string({
   unit: fc.constantFrom('"', '\\', ':', ',', '[', ' ', '12345678901234567891', '1e400'),
 });
 
-test('only the numbers that parsing could change become strings, and no string changes', () => {
+test('only the numbers that parsing could change become strings, and no string changes', async () => {
   const property = fc.property(texts, numbers, fc.constantFrom('', ' ', '\n'), (text, number, space) => {
     const json = `[${JSON.stringify(text)},${space}${number},{${JSON.stringify(text)}:${space}${number}}]`;
     const isExact =
       compareExactly(number, String(Number(number))) === 0 && Math.abs(Number(number)) < 2 ** 53;
     expect(parseUnrounded(json)).toEqual(isExact ? undefined : [text, number, { [text]: number }]);
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
 test.each([GraphQLID, GraphQLInt, bigIntScalar, decimalScalar])(
   'a number is exact or refused as %s',
-  (scalar) => {
+  async (scalar) => {
     const property = fc.property(numbers, (number) => {
       const json = `[${number}]`;
       const marked = markInexactNumbers(JSON.parse(json), parseUnrounded(json), new GraphQLList(scalar));
@@ -54,11 +54,11 @@ test.each([GraphQLID, GraphQLInt, bigIntScalar, decimalScalar])(
         !isAcceptedBy(scalar, item) || compareExactly(String(scalar.coerceInputValue(item)), number) === 0
       );
     });
-    fc.assert(property, runs);
+    await fc.assert(property, runs);
   },
 );
 
-test('every finite number is a float', () => {
+test('every finite number is a float', async () => {
   const property = fc.property(
     numbers.filter((number) => Number.isFinite(Number(number))),
     (number) => {
@@ -67,8 +67,15 @@ test('every finite number is a float', () => {
       );
     },
   );
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
+
+const parse = (scalarName: string, item: string) =>
+  parseTaskArguments(`{"list":[${item}]}`, {
+    name: 'job',
+    place: 'job.ts',
+    args: { list: { kind: 'list', max: 1, of: { kind: 'scalar', name: scalarName } } },
+  });
 
 test.each([
   ['ID', '1.0000000000000000001'],
@@ -77,12 +84,6 @@ test.each([
   ['Decimal', '2.500000000000000001'],
   ['JSON', '{"a":123456789012345678901234}'],
 ])('the argument of a task is not rounded: %s %s', (name, json) => {
-  const parse = (scalarName: string, item: string) =>
-    parseTaskArguments(`{"list":[${item}]}`, {
-      name: 'job',
-      place: 'job.ts',
-      args: { list: { kind: 'list', max: 1, of: { kind: 'scalar', name: scalarName } } },
-    });
   expect(() => parse(name, json)).toThrow('list[0] has a number that would be rounded');
   expect(parse('Float', '2.500000000000000001')).toEqual({ list: [2.5] });
 });

@@ -12,7 +12,8 @@ end
 --- Returns the Lua statement that attaches a sequence, or nil if the space has one or could not use it.
 function key_sequences.find_missing(space)
     local field = space.key[1]
-    local can_use_sequence = #space.key == 1 and space.sharding_key == nil and field.type.number_kind == 'integer' and field.references == nil
+    local is_own_integer = field.type.number_kind == 'integer' and field.references == nil
+    local can_use_sequence = #space.key == 1 and space.sharding_key == nil and is_own_integer
     if not can_use_sequence or space.has_serial_ids or key_sequences.generates(space, field) then
         return nil
     end

@@ -51,7 +51,8 @@ local function build_hash_path(query)
     local space = query.space
     local primary = space.indexes[1]
     if query.descending or query.before ~= nil then
-        validation.lack('reading backwards ' .. needs.index(space, space.key), 'This list cannot be read backwards: page with first and after')
+        validation.lack('reading backwards ' .. needs.index(space, space.key),
+            'This list cannot be read backwards: page with first and after')
     elseif query.after ~= nil and primary.handle:get(binary.pack(query.after)) == nil then
         validation.lack('continuing a list after a removed row ' .. needs.index(space, space.key),
             'This list cannot continue after a removed row: start the list again')
