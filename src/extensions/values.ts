@@ -12,12 +12,12 @@ import { toStored, hasType, toStoredFieldValue } from '../records/model/values.j
 import type { Input } from '../records/query/inputs.js';
 import type { MaskedRow } from '../records/store/masks.js';
 import { fieldScalars, getFieldType, isIntegerType } from '../records/values/field-types.js';
-import { printDecimalObject } from '../records/values/exact-number.js';
+import { isUnsafeNumber, printDecimalObject } from '../records/values/exact-number.js';
 import { jsonScalar } from '../records/values/json.js';
 import { bigIntScalar } from '../records/values/scalars.js';
 import { createReadLimitError } from './database/read-budget.js';
 import { assertNoneWithheld } from './database/withheld-fields.js';
-import type { ShapesByName, TypeShape } from './declaration.js';
+import { isOptional, type ShapesByName, type TypeShape } from './declaration.js';
 import { toPlainFilter } from './filter-values.js';
 
 /*
@@ -150,11 +150,6 @@ export function parseOperationArguments(shapes: ShapesByName, given: Input, path
   return args;
 }
 
-function isOptional(shape: TypeShape): boolean {
-  if (shape.kind !== 'nullable') return false;
-  return shape.isOptional === true || isOptional(shape.of);
-}
-
 function parseArgument(shape: TypeShape, value: unknown, path: string): unknown {
   if (value == null) return null;
   if (shape.kind === 'nullable') return parseArgument(shape.of, value, path);
@@ -170,6 +165,8 @@ function parseArgument(shape: TypeShape, value: unknown, path: string): unknown 
   const isGeneratedId = shape.kind === 'scalar' && shape.name === 'ID';
   return isGeneratedId ? parseSerialId(String(plainValue), path) : plainValue;
 }
+
+const exactScalarNames: ReadonlySet<string> = new Set(['ID', 'BigInt', 'Decimal']);
 
 interface ResultOptions {
   /** Names the value at the start of error messages. */
@@ -212,6 +209,8 @@ export function parseOperationResult(shape: TypeShape, value: unknown, options: 
 
   if (shape.kind === 'filter') throw new TypeError(`${path} cannot be a filter`);
   if (shape.kind === 'scalar' && shape.name === jsonScalar.name) return copyAsJson(value, path);
+  if (isUnsafeNumber(value) && exactScalarNames.has(shape.name))
+    throw new TypeError(`${path} must be a string or a bigint: a number beyond 2^53 may have been rounded`);
   const plain = shape.name === 'Decimal' ? printDecimalObject(value) : value;
   const isValid =
     shape.kind === 'enum' ? shape.names.some((name) => name === value) : fitsScalar(plain, shape.name);
