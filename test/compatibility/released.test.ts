@@ -22,7 +22,11 @@ import { node, type Stage, startStage } from './stage.js';
 /* Each released version, as it is recorded in releases/, against this one. */
 
 /** What the last release had, and the changelog lists as removed. */
-const removedNames = [/^export ProjectDefaults$/, /^topology --json \S+\.status\.(canRelay|canReadBatches)$/];
+const removedNames = [
+  /^export ProjectDefaults$/,
+  /^Field \w+HistoryEntry\.(before|after) changed type from (\w+) to \2Version\.$/,
+  /^topology --json \S+\.status\.(canRelay|canReadBatches)$/,
+];
 
 /** The names are recorded with Tarantool 3. Nodes of 2.6 do not report their health. */
 const healthNames = /^metric \w+_node_(sick|long_pauses|longest_\w+)\{|\.status\.health\./;

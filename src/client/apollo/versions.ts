@@ -10,7 +10,7 @@ import { type DocumentNode, type FieldNode, Kind, type SelectionSetNode, visit }
 import { isObject } from '../json.js';
 
 /*
- * A former version of a row has the type and the id of the current row, and all history entries of a row have one id. A normalized
+ * All versions and history entries of a row have its id, and `previous` in a change also has its type. A normalized
  * cache would store them as one object. So they get no id in the cache, and are stored inside their parents.
  *
  * Names alone do not identify them, because a space or a relation can have any name. Their place in the document does,

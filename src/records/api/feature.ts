@@ -137,6 +137,8 @@ export interface GeneratedType {
   readonly keyword: 'type' | 'input' | 'enum';
   readonly name: string;
   readonly description?: string | undefined;
+  /** The name of a row type. This type gets the fields that the row type has so far. A field that is added later replaces its copy. */
+  readonly copiesFieldsOf?: string;
   readonly generate: GenerateMembers;
 }
 

@@ -11,6 +11,7 @@ import type { HistoryCursor } from '../query/history.js';
 import type { VisiblePastChange } from '../store/changes/history.js';
 import { defineChangeKind } from './changes.js';
 import { defineRootField, type GeneratedType, type ListSizeEstimate, type SpaceFeature } from './feature.js';
+import { defineVersionType } from './versions.js';
 
 interface HistoryArgs {
   readonly id?: string | null;
@@ -36,6 +37,7 @@ export const historyFeature: SpaceFeature = (space, { names }) => {
   const queryName = names.allocate(wantedName, { needs: (name) => [`Query.${name}`] });
   const pageType = names.allocate(`${space.names.type}History`);
   const entryType = names.allocate(`${space.names.type}HistoryEntry`);
+  const versionType = names.allocate(`${space.names.type}Version`);
   const changeKind = defineChangeKind(names);
 
   const query = defineRootField(space, { root: 'Query', name: queryName }, () => ({
@@ -50,13 +52,19 @@ export const historyFeature: SpaceFeature = (space, { names }) => {
       resolve: (_source, args: HistoryArgs, context: RecordContext) => readHistoryPage(space, args, context),
     },
   }));
-  const entry = defineEntry(space, { entryType, kindType: changeKind.name });
-  return [changeKind, entry, definePage({ pageType, entryType }), query];
+  const entry = defineEntry(space, { entryType, versionType, kindType: changeKind.name });
+  return [
+    changeKind,
+    ...defineVersionType(space, versionType),
+    entry,
+    definePage({ pageType, entryType }),
+    query,
+  ];
 };
 
 const defineEntry = (
-  { names: { type, one } }: Space,
-  { entryType, kindType }: { entryType: string; kindType: string },
+  { names: { one } }: Space,
+  { entryType, versionType, kindType }: { entryType: string; versionType: string; kindType: string },
 ): GeneratedType => ({
   keyword: 'type',
   name: entryType,
@@ -67,9 +75,9 @@ const defineEntry = (
       at: DateTime!
       id: ID!
       "The row before the change. Null for ADDED. With a normalized cache that is not set up for versions, select no \`id\` here, in \`after\`, or in the entry."
-      before: ${type}
+      before: ${versionType}
       "The row after the change. Null for REMOVED."
-      after: ${type}
+      after: ${versionType}
       "The author of the change, such as the \`sub\` claim of a token. Null if the change was not made through a gateway."
       subject: String
       "The name of the mutation, \`@transaction\`, \`import\` or \`undo\`."

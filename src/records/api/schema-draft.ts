@@ -16,6 +16,7 @@ import type { Space } from '../model/space.js';
 import {
   buildSchemaMembers,
   type GeneratedFields,
+  type GeneratedType,
   type SchemaAddition,
   type SchemaFeature,
   type WrittenAddition,
@@ -111,7 +112,7 @@ export class SchemaDraft {
   }
 
   #addAny(addition: SchemaAddition): void {
-    if ('keyword' in addition) this.#defineType(addition.name, addition);
+    if ('keyword' in addition) this.#addGeneratedType(addition);
     else if ('typeName' in addition) this.#addGeneratedFields(addition);
     else this.#addWritten(addition);
   }
@@ -142,6 +143,13 @@ export class SchemaDraft {
     const outline = this.#getOutline(typeName);
     if (outline.extensions === null) outline.extensions = [section];
     else outline.extensions.push(section);
+  }
+
+  #addGeneratedType(type: GeneratedType): void {
+    this.#defineType(type.name, type);
+    if (type.copiesFieldsOf === undefined) return;
+    const sections = this.#getOutline(type.copiesFieldsOf).extensions ?? [];
+    for (const section of sections) this.#extendType(type.name, section);
   }
 
   #addGeneratedFields(fields: GeneratedFields): void {

@@ -113,9 +113,9 @@ describe.for(cases.map((each, index) => ({ ...each, row: String(index + 1) })))(
         { message: expect.stringContaining(`in the row ${row} of things`), extensions: inRow },
       ]);
 
-      expect(
-        await readExtensions(`{ thingHistory(id: ${row}) { nodes { after { ${name} } } } }`),
-      ).toMatchObject([inRow]);
+      const history = `{ thingHistory(id: ${row}) { nodes { after { ${name} } } } }`;
+      // In a past version, an enum is a string, which can have any value.
+      expect((await readExtensions(history)) ?? []).toMatchObject(name === 'color' ? [] : [inRow]);
       const update = `mutation { updateThing(input: { id: ${row}, note: "${name}" }) { thing { ${name} } } }`;
       expect(await readExtensions(update)).toMatchObject([inRow]);
       expect(JSON.parse(await download(ann, `things.csv?columns=${name}`)).errors).toMatchObject([

@@ -71,6 +71,7 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
     'Query.thingHistory',
     'ThingHistory',
     'ThingHistoryEntry',
+    'ThingVersion',
     'DeclarationProblem',
     'ShardBuckets',
     'TopologySnapshot',

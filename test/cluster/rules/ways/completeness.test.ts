@@ -55,7 +55,9 @@ describe('the table lacks no way', () => {
         locations.some((each) => ['QUERY', 'MUTATION', 'SUBSCRIPTION'].includes(each)),
       )
       .map(({ name }) => `@${name}`);
-    for (const type of Object.values(schema.getTypeMap()).filter(isObjectType)) {
+    // The type of a past version has the relations of its row type, with the same resolvers.
+    const types = Object.values(schema.getTypeMap()).filter(({ name }) => !name.endsWith('Version'));
+    for (const type of types.filter(isObjectType)) {
       const isRoot = ['Query', 'Mutation', 'Subscription'].includes(type.name);
       for (const field of Object.values(type.getFields())) {
         const result = getNamedType(field.type);

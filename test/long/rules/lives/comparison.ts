@@ -75,7 +75,7 @@ interface HistoryData {
   readonly history: { readonly nodes: readonly HistoryEntry[]; readonly nextCursor: string | null };
 }
 
-/** The newest first. A version with a value that today's type lacks is null, with an error. */
+/** The newest first. A value that today's type lacks is null, with an error. */
 async function readHistory(
   caller: Caller,
   field: string,
@@ -104,9 +104,11 @@ const groupByRow = (changes: readonly ShownChange[]): readonly ShownChange[] =>
     .map(({ kind, id, before, after }) => ({ kind, id, before, after }))
     .toSorted((a, b) => Number(a.id) - Number(b.id));
 
-function withoutInvalidVersions(change: ShownChange, { creditType }: Design): ShownChange {
+function withoutInvalidValues(change: ShownChange, { creditType }: Design): ShownChange {
   const ifValid = (row: Shown | null) =>
-    creditType === 'number' || Number.isInteger(row?.['credit']) ? row : null;
+    row === null || creditType === 'number' || Number.isInteger(row['credit'])
+      ? row
+      : { ...row, credit: null };
   return { ...change, before: ifValid(change.before), after: ifValid(change.after) };
 }
 
@@ -121,7 +123,7 @@ async function compareHistories(life: Life, user: User): Promise<void> {
     selectTask(life),
   );
   expect(groupByRow(projects.toReversed())).toEqual(groupByRow(sight.projectHistory));
-  const expectedTasks = sight.taskHistory.map((change) => withoutInvalidVersions(change, design));
+  const expectedTasks = sight.taskHistory.map((change) => withoutInvalidValues(change, design));
   expect(groupByRow(tasks.toReversed())).toEqual(groupByRow(expectedTasks));
   if (user !== admin) return;
   noteTransactions(data.projects.log, projects);

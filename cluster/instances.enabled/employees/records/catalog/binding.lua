@@ -21,6 +21,7 @@ local binding = {}
 ---@field rebuilt_from table? See catalog/space_identity.lua. Only the first entry has this key.
 ---@field holds string? The declared type, if it differs from the stored `type`.
 ---@field first_type string? The first declared type, if the type has changed (values/conversions.lua).
+---@field was_retyped boolean? True if the field has had a type that cannot be converted. Only the change log has such values.
 ---@field has_unconverted_rows boolean? True while older gateways can still have written values of the former type.
 ---@field implied any The default that clients get for rows that store no value, as config.yaml spells it.
 ---@field was_required boolean? Whether the field was required at first. Nil if that has never changed (write/fingerprints.lua).

@@ -14,6 +14,7 @@
 --   reference_fields    the fields with `references`
 --   sent_fields         in a space of this project, the fields of a whole row in a reply: all but the bucket
 --   text_types          {field number -> type} of the values that travel as text
+--   changed_types       {field number -> type} of the fields that can have values of a former type in the change log
 --   is_filled           the set of the fields whose default the leader has written into older rows
 --   write_obstacle, add_obstacle   messages, if such writes are refused
 --   expiry_obstacle     a message, if `expires` is refused: catalog/expiry_needs.lua
@@ -110,6 +111,7 @@ end
 local function new(space, existing, count)
     space.fields, space.by_name, space.timed_fields = {unpack(space.fields, 1, count)}, {}, {}
     space.pending_by_name, space.join_indexes = {}, {}
+    space.changed_types = {}
     space.author_fields = {}
     space.reference_fields = {}
     space.pending_referrers = {}
@@ -177,6 +179,9 @@ function served_space.of_this_project(declared, existing)
     for number, field in ipairs(space.fields) do
         space.sent_fields[#space.sent_fields + 1] = number ~= space.bucket_number and field or nil
         space.text_types[number] = field.type.text and field.type
+        if field.type.convert ~= nil or (field.entry or {}).was_retyped then
+            space.changed_types[number] = field.type
+        end
         space.is_filled[field] = space.is_filled[field] or field.defaults_to_now or nil
     end
     space.is_sent_as_stored, space.has_serial_ids = next(space.text_types) == nil and space.bucket_number == nil, space.key[1].is_serial

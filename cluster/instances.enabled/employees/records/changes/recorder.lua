@@ -143,8 +143,9 @@ end
 local function keeps_fields(previous, stored_format)
     local format = formats.decode(stored_format)
     for number, field in ipairs(formats.decode(previous)) do
-        -- A type that values/conversions.lua has widened has the earlier values, too.
-        if (format[number] or {}).type ~= field.type and (format[number] or {}).first_type == nil then
+        -- If a release has changed the type, `logged_row` in values/wire.lua knows that the log has values of the former type.
+        local entry = format[number] or {}
+        if entry.type ~= field.type and entry.first_type == nil and not entry.was_retyped then
             return false
         end
     end

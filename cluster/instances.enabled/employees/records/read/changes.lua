@@ -43,7 +43,7 @@ local function parse(request)
     filter.require_access(declared or {}, request.access)
     if declared ~= nil and box.space[declared.name] == nil then
         -- Dropped: its subscribers must get the reset.
-        return {name = declared.name, key = declared.key, is_sent_as_stored = true}
+        return {name = declared.name, key = declared.key, is_sent_as_stored = true, changed_types = {}}
     end
     local space = catalog:find(request.space) or validation.refuse('the space %s', request.space)
     coverage.parse(space, request.buckets)
@@ -51,7 +51,10 @@ local function parse(request)
 end
 
 local function to_wire(space, entries)
-    for i, entry in ipairs(not space.is_sent_as_stored and entries or {}) do
+    if space.is_sent_as_stored and next(space.changed_types) == nil then
+        return
+    end
+    for i, entry in ipairs(entries) do
         entries[i] = box.tuple.is(entry) and entry:totable() or entry
         for number = 5, 6 do
             if entry[4] == 'change' and entries[i][number] ~= nil then

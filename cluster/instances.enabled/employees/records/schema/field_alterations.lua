@@ -8,6 +8,7 @@ local agreement = require('records.schema.agreement')
 local backfill = require('records.storage.backfill')
 local contradictions = require('records.schema.contradictions')
 local conversions = require('records.values.conversions')
+local field_copies = require('records.schema.field_copies')
 local field_edits = require('records.schema.field_edits')
 local layout = require('records.catalog.layout')
 
@@ -17,7 +18,7 @@ local field_alterations = {}
 local MAX_INT = 2 ^ 31 - 1
 
 -- Plans to record a new default. Rows that store no value have so far shown the former default to clients. They must keep that value,
--- so it is written into these rows first.
+-- so it is written into these rows first, and into their versions in the change log.
 function field_alterations.plan_default(space, field, add_step)
     local stored_default = field.entry.implied
     local declared_default = field.given_default
@@ -47,6 +48,7 @@ function field_alterations.plan_default(space, field, add_step)
             run = function()
                 if field.implied ~= nil then
                     backfill.store_default(space, field)
+                    field_copies.store_default(space, field)
                 end
                 record_default()
             end,
@@ -115,6 +117,7 @@ local function replace_type(space, field)
         entry.holds = declared_entry.holds
         entry.compared_by = declared_entry.compared_by
         entry.first_type = nil
+        entry.was_retyped = true
         entry.implied = nil
     end)
 end

@@ -1,16 +1,20 @@
 -- Erases the copies of a removed field: its values in the change log, in tasks, and in outcomes. An outcome is the stored reply to a
 -- write, which a retry with the same idempotency key gets again. The log entries, the tasks and the outcomes themselves stay.
--- Runs on the leader, after the field was erased in the rows. Idempotent.
+-- Also stores a former default in the change log. Each function runs on the leader, after the rows have had the same change. Idempotent.
 local batches = require('records.storage.batches')
 local carried_rows = require('records.tasks.carried_rows')
 local log = require('records.changes.log')
 local outcomes = require('records.storage.outcomes')
 local quoted_rows = require('records.write.quoted_rows')
+local spaces = require('records.catalog.spaces')
 
 local field_copies = {}
 
 -- The position of the kind in an entry of the change log.
 local ENTRY_KIND = 4
+-- The positions of the rows before and after the change.
+local ENTRY_PREVIOUS_ROW = 5
+local ENTRY_NEW_ROW = 6
 
 local function erase_in_log(space, number)
     if log.index() == nil then
@@ -93,6 +97,27 @@ function field_copies.erase(space, number, options)
             erase_in_outcome(space, column, outcome, options)
         end)
     end
+end
+
+--- Stores the default that clients have seen so far in the logged rows without a value, which would otherwise show the next default.
+---@param field BoundField
+function field_copies.store_default(space, field)
+    if log.index() == nil then
+        return
+    end
+    local function lacks_value(row)
+        return row ~= nil and row[field.number] == nil
+    end
+    local function with_default(row)
+        return lacks_value(row) and spaces.change(row, {[field.number] = field.implied}) or row
+    end
+    batches.change_rows(log.index(), space.name, function(entry)
+        if entry[ENTRY_KIND] ~= 'change' then
+            return
+        elseif log.is_in_parts(entry) or lacks_value(entry[ENTRY_PREVIOUS_ROW]) or lacks_value(entry[ENTRY_NEW_ROW]) then
+            log.edit_rows(entry, with_default)
+        end
+    end)
 end
 
 return field_copies

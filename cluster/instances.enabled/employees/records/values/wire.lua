@@ -49,6 +49,20 @@ function wire.row(space, values)
     return values
 end
 
+-- Returns a value of any type that a field can have had, in a form that can be sent.
+local function convert_former(value)
+    local plain = convert(types.string, value)
+    if plain ~= MISFIT then
+        return plain
+    end
+    for _, field_type in ipairs({types.decimal, types.uuid, types.datetime, types.any}) do
+        if field_type.has(value) then
+            return field_type.text(value)
+        end
+    end
+    return MISFIT
+end
+
 -- Like wire.row(), for a row of the change log. A value from before a change of its field's type is sent as {former = value}, if it
 -- does not fit the new type.
 function wire.logged_row(space, values)
@@ -56,11 +70,11 @@ function wire.logged_row(space, values)
         return wire.row(space, values)
     end
     local former = {}
-    for number, field_type in pairs(space.text_types) do
+    for number, field_type in pairs(space.changed_types) do
         local value = values[number]
-        if field_type.convert ~= nil and value ~= nil and not field_type.has(value) then
+        if value ~= nil and not field_type.has(value) then
             local is_after_bucket = space.bucket_number ~= nil and number > space.bucket_number
-            former[is_after_bucket and number - 1 or number] = types.decimal.has(value) and types.decimal.text(value) or value
+            former[is_after_bucket and number - 1 or number] = convert_former(value)
         end
     end
     local row = wire.row(space, values)
