@@ -132,7 +132,9 @@ test('a new space can be changed until it has values, and these are never lost',
 
   const asNumber = await outputAfter(launched, () => declareShelves(room, { ...label, type: 'unsigned' }));
   expect(asNumber).toMatch(/first clear it in row 1[^]*Not reloaded/);
-  const hidden = await outputAfter(launched, () => declareShelves(room, label, optionalText('remark')));
+  const asRemark = await outputAfter(launched, () => declareShelves(room, label, optionalText('remark')));
+  expect(asRemark).toMatch(/remark is new, and could have the values of note[^]*Not reloaded/);
+  const hidden = await outputAfter(launched, () => declareShelves(room, label));
   expect(hidden).toContain('note is no longer declared, and keeps its values');
   await accept(() => declareShelves({ ...optionalText('comment'), renamed_from: 'note' }, room));
   expect(await place.query('{ shelf(id: 1) { comment note } }')).toEqual({

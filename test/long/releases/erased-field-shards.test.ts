@@ -53,7 +53,7 @@ test('each shard erases the copies of a field, also in a result that has moved w
 
 test('each shard gives the name of an empty field to the renamed one', async () => {
   await cluster().moveBucket(2, 'shard-a');
-  await release(declare('name:string? town:string?'));
+  await release(declare('name:string? city:string? town:string?'));
   await release(declare('name:string? town:string?', { town: { renamed_from: 'city' } }));
   await cluster().moveBucket(2, 'shard-b');
   expect(await send('ann', '{ clients { nodes { town } } }')).toEqual({

@@ -4,7 +4,7 @@ import { editConfig, outputAfter, spacesPath } from '../../support/processes/edi
 import type { Launched } from '../../support/processes/launched.js';
 import { Place } from '../../support/processes/place.js';
 
-/* Under `start`, a name is changed first, and `renamed_from` follows. Each test continues the one before. */
+/* Under `start`, a new name is added first, and `renamed_from` follows. Each test continues the one before. */
 
 let place: Place;
 let launched: Launched;
@@ -40,8 +40,9 @@ const lines = 'subTitle:string? rating:unsigned';
 
 test('the values of a field come back if the new one has none, or only its default', async () => {
   const all = `${lines} isbn:string? fax:string?`;
-  const hidden = await save(books(all, { subTitle: indexed, rating: { ...indexed, default: 0 } }));
+  const hidden = await save(books('isbn:string? fax:string?'));
   expect(hidden).toContain('To rename it, add "renamed_from: sub_title" to the new field');
+  await save(books(all, { subTitle: indexed, rating: { ...indexed, default: 0 } }));
   const output = await save(books(all, renamed));
   expect(output).toMatch(/Reloaded$/);
   expect(output).not.toMatch(/no longer declared|ERASES/);
@@ -52,6 +53,7 @@ test('the values of a field come back if the new one has none, or only its defau
 
 test('a new field with values is in the way, and the advice erases only that one', async () => {
   const withCode = (keys: object) => books(`${lines} code:string? fax:string?`, { ...renamed, code: keys });
+  await save(books(`${lines} fax:string?`, renamed));
   await save(withCode({}));
   await place.query('mutation { updateBook(input: { id: 1, code: "new" }) { __typename } }');
   expect(await save(withCode({ renamed_from: 'isbn' }))).toMatch(
@@ -67,6 +69,7 @@ test('a new field with values is in the way, and the advice erases only that one
 const { books: space } = books(`${lines} fax:string?`);
 
 test('the rows of a space come back if the new one is empty', async () => {
+  await save({ books: space, novels: space });
   expect(await save({ novels: space })).toContain('add "renamed_from: books" to the new space');
   expect(await save({ novels: { ...space, renamed_from: 'books' } })).toMatch(/Reloaded$/);
   await place.query('mutation { addNovel(input: { rating: 1 }) { __typename } }');

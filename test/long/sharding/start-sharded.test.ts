@@ -113,9 +113,9 @@ test('a saved field and a saved space reach all shards', async () => {
   });
 });
 
-const nameField = (name: string) =>
+const nameField = (name: string, keys = {}) =>
   save((config) =>
-    config.setIn([...spacesPath, 'books', 'fields', 3], { ...optionalText(name), index: true }),
+    config.setIn([...spacesPath, 'books', 'fields', 3], { ...optionalText(name), index: true, ...keys }),
   );
 const setNote = (id: number, note: string) =>
   place.query(`mutation { updateBook(input: { id: ${id}, note: ${note} }) { bookmark } }`);
@@ -124,7 +124,10 @@ test('a field keeps its values on all shards while it is not declared', async ()
   expect(await nameField('note')).toMatch(/^Reloaded/);
   // In bucket 2, the first that moves, and in bucket 1, which stays.
   for (const id of [1, 30]) await setNote(id, '"signed"');
-  expect(await nameField('remark')).toContain('note is no longer declared, and keeps its values');
+  expect(await nameField('remark')).toContain('remark is new, and could have the values of note');
+  expect(await nameField('rank', { type: 'unsigned' })).toContain(
+    'note is no longer declared, and keeps its values',
+  );
   await nameField('note');
   expect(await place.query('{ books(filter: { note: { eq: "signed" } }) { totalCount } }')).toEqual({
     books: { totalCount: 2 },

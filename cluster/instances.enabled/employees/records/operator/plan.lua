@@ -2,13 +2,13 @@
 -- to the stored spaces (catalog/binding.lua): `name` is then the name in Tarantool, and `declared_name` the name in the file.
 -- src/admin/steps/step-results.ts describes the resulting plan.
 local agreement = require('records.schema.agreement')
-local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
 local build_plan = require('records.operator.build_plan')
 local catalog = require('records.catalog.catalog')
 local constraint_plan = require('records.operator.constraint_plan')
 local expiry_plan = require('records.operator.expiry_plan')
 local hash = require('records.declaration.hash')
+local hiding_plan = require('records.operator.hiding_plan')
 local integrity_plan = require('records.operator.integrity_plan')
 local layout = require('records.catalog.layout')
 local needs = require('records.catalog.needs')
@@ -23,14 +23,12 @@ local space_plan = require('records.operator.space_plan')
 local spaces = require('records.catalog.spaces')
 local validation = require('records.values.validation')
 
-local SPACE_NOT_DECLARED = 'spaces: %s is no longer declared, and keeps its rows. To rename it, add "renamed_from: %s" to the new space. '
-    .. 'To drop it, add "removed_spaces: [%s]" beside "spaces"'
-
 ---@class PlanContext
 ---@field new_spaces table<string, BoundSpace>
 ---@field catalogs_in_use Catalog[] Those of each config.yaml that is still served.
 ---@field is_unchanged table<string, boolean> The set of the names of the spaces that the command knows to be unchanged.
 ---@field tests_all boolean? True to test the stored rows against the constraints that are not new, too.
+---@field is_backup boolean? True if this process has only opened a backup.
 ---@field integrity IntegrityFindings
 
 -- Marks a table to be encoded as a JSON array, even if it is empty.
@@ -126,24 +124,6 @@ local function add_removals(plan, removals)
     end
 end
 
--- Warns of the spaces of this project that the running declaration has, and the new declaration lacks.
-local function warn_of_hidden_spaces(plan, new_spaces, removed_names)
-    local is_named = {}
-    for _, name in ipairs(removed_names) do
-        is_named[binding.stored_name({name = name})] = true
-    end
-    for stored_name, space in pairs(new_spaces) do
-        is_named[stored_name] = true
-        is_named[space.declared_name] = true
-    end
-
-    for stored_name, space in pairs(spaces.declared()) do
-        if not is_named[stored_name] and not ownership.is_existing(space) then
-            table.insert(plan.warnings, SPACE_NOT_DECLARED:format(space.declared_name, space.declared_name, space.declared_name))
-        end
-    end
-end
-
 -- Returns the plan for the declaration `given`. `options.is_backup` says that this process has only opened a backup. The time and
 -- memory of the steps are then not estimated, because the process has no peers, and its host can differ from the hosts of the nodes.
 -- `options.access` and `options.removed_spaces` are these keys of the same file, which are part of its hash.
@@ -179,6 +159,7 @@ local function make_plan(given, options)
         catalogs_in_use = catalogs_in_use,
         is_unchanged = validation.set(options.unchanged_names or {}),
         tests_all = options.tests_all,
+        is_backup = options.is_backup,
         integrity = integrity_plan.new_findings(),
     }
     local removal_obstacles = referrers.find_removal_obstacles(new_spaces)
@@ -196,8 +177,8 @@ local function make_plan(given, options)
     add_removals(plan, removed_spaces.match(options.removed_spaces, given))
 
     -- A space with a mistake is missing from `new_spaces` although the file declares it, and would get a false warning.
-    if #mistakes == 0 and buckets.is_home() then
-        warn_of_hidden_spaces(plan, new_spaces, options.removed_spaces or {})
+    if #mistakes == 0 then
+        hiding_plan.add_spaces(plan, options.removed_spaces or {}, context)
     end
     for _, warning in ipairs(plan_warnings.find(plan.steps)) do
         table.insert(plan.warnings, warning)

@@ -10,6 +10,7 @@ local comparisons = require('records.catalog.comparisons')
 local contradictions = require('records.schema.contradictions')
 local format_changes = require('records.schema.format_changes')
 local fun = require('fun')
+local hiding_plan = require('records.operator.hiding_plan')
 local integrity_plan = require('records.operator.integrity_plan')
 local layout = require('records.catalog.layout')
 local problems = require('records.declaration.problems')
@@ -20,8 +21,6 @@ local word_indexes = require('records.catalog.word_indexes')
 
 local space_plan = {}
 
-local FIELD_NOT_DECLARED = 'spaces.%s: %s is no longer declared, and keeps its values. '
-    .. 'To rename it, add "renamed_from: %s" to the new field. To erase its values, add "removed: [%s]" to the space'
 local NULLS_REPLACED = '%s gets its default in place of null in %s; to keep the nulls, declare is_nullable: true'
 
 -- The last argument of comparisons.conflicts(). A plan ignores the conflicts that the release itself resolves, such as a changed type.
@@ -186,27 +185,6 @@ local function plan_constraints(plan, space)
     end
 end
 
--- Warns of the fields that the new file leaves out without removing them, which is often a rename without `renamed_from`.
-local function warn_of_hidden_fields(plan, space)
-    -- A namesake is a stored field that has the new name of a renamed field. The release removes the namesake.
-    local is_namesake = {}
-    for _, field in ipairs(space.listed) do
-        if field.namesake ~= nil then
-            is_namesake[field.namesake] = true
-        end
-    end
-
-    local running = find_running_space(space)
-    for number, field in ipairs(space.fields) do
-        local running_field = running.fields[number]
-        local becomes_hidden = field.is_hidden and running_field ~= nil and not running_field.is_hidden
-        if becomes_hidden and not is_namesake[number] and not alterations.is_removed(space, number) then
-            local name = running_field.name
-            table.insert(plan.warnings, FIELD_NOT_DECLARED:format(space.declared_name, name, name, name))
-        end
-    end
-end
-
 -- Finds renames by comparing the running declaration with the new declaration. The stored format cannot be used for that: it keeps
 -- every name that a field has had, so it would not show the return to a former name.
 local function plan_renames(plan, space)
@@ -266,7 +244,7 @@ function space_plan.add(plan, space, context)
         plan_new_indexes(plan, space, integrity_plan.test(context.integrity, space, context))
         plan_word_index(plan, space)
         plan_constraints(plan, space)
-        warn_of_hidden_fields(plan, space)
+        hiding_plan.add_fields(plan, space, context)
     end
 end
 

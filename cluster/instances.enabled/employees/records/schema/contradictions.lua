@@ -70,6 +70,19 @@ function contradictions.find_rows(space, is_wrong, options)
     return count > 0 and name_rows(space, wrong, count) or nil
 end
 
+-- True if matches(row) holds for any row of a space. Stops at the first such row. Yields.
+function contradictions.has_row(space, matches)
+    local yield_if_due = garbage.pacer()
+    for _, row in box.space[space.name].index[0]:pairs() do
+        if matches(row) then
+            return true
+        end
+        row_progress.add(1)
+        yield_if_due()
+    end
+    return false
+end
+
 -- Reads all rows of a space, unless `keys` is empty. For each of the keys that key_of(row) returns for several rows, returns a text
 -- that names these rows.
 local function name_groups(space, keys, key_of)
