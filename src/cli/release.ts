@@ -275,7 +275,6 @@ function addLocalFindings(
     ],
     warnings: [
       ...plan.warnings,
-      ...plan.takenNames,
       ...unreachableNodes.map(({ name }) => `${name} is unreachable: the later steps will wait for it`),
       ...describeFindings(optionFindings, 'warning'),
       // Mistakes in rules and options are already listed above.

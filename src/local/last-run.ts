@@ -1,4 +1,4 @@
-import { warnOfTakenNames } from '../admin/release/taken-names.js';
+import { findTakenNames } from '../admin/release/taken-names.js';
 import { runInSlices } from '../base/slices.js';
 import { parseClusterConfig, readConfigText } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
@@ -6,13 +6,13 @@ import type { Space } from '../records/model/space.js';
 import { getAppliedConfigPath } from './applied-config.js';
 
 /**
- * Warns of the spaces that were added while nothing was running, and that take the name of a type which the last run has served.
+ * Warns of the spaces and fields that were added while nothing was running, and that take a name which the last run has served.
  * Must be called before the applied configuration is replaced.
  */
 export async function warnOfNamesTakenSinceLastRun(configuration: Configuration): Promise<readonly string[]> {
   // A first run has no applied configuration, and an old one can need variables that are no longer set.
   const servedSpaces = await readServedSpaces(configuration).catch(() => []);
-  return runInSlices(warnOfTakenNames(servedSpaces, configuration.cluster.spaces));
+  return runInSlices(findTakenNames(servedSpaces, configuration.cluster.spaces));
 }
 
 async function readServedSpaces({ cluster, settings }: Configuration): Promise<readonly Space[]> {

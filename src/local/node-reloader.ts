@@ -83,7 +83,6 @@ export class NodeReloader {
     checkReloadable(cluster.path, { previousText, text });
     assertLeaders(this.#nodes.shards);
     const plan = await this.#plan(cluster, text);
-    for (const warning of plan.takenNames) this.#print(warning);
 
     let needsRestoreOnFailure = false;
     const release = new Release({

@@ -1,10 +1,4 @@
-import {
-  BreakingChangeType,
-  findBreakingChanges,
-  type BreakingChange,
-  type GraphQLNamedType,
-  type GraphQLSchema,
-} from 'graphql';
+import { BreakingChangeType, findBreakingChanges, type GraphQLNamedType, type GraphQLSchema } from 'graphql';
 import type { SlicedWork } from '../../base/slices.js';
 import { assembleGatewaySchema } from '../../graphql/build-schema.js';
 import { isGeneratedAlike, selectTypes } from '../../records/api/deferred-types.js';
@@ -16,17 +10,6 @@ const impliedKinds = new Set<BreakingChangeType>([
   BreakingChangeType.DIRECTIVE_REMOVED,
 ]);
 
-/** Reads `Type.field` from the description. Both names are empty if the change is not about a field. */
-function parseChangedField({ description }: BreakingChange): { typeName: string; fieldName: string } {
-  const [, typeName = '', fieldName = ''] = /^(?:Field |Argument )?(\w+)\.(\w+)/.exec(description) ?? [];
-  return { typeName, fieldName };
-}
-
-/** True if two changes have the same kind and concern fields of the same name. The fields may belong to different GraphQL types. */
-function isSameFieldChange(a: BreakingChange, b: BreakingChange): boolean {
-  return a.type === b.type && parseChangedField(a).fieldName === parseChangedField(b).fieldName;
-}
-
 /** Lists the types that can differ in the other schema. */
 function listDoubtfulTypes(
   schema: GraphQLSchema,
@@ -37,9 +20,8 @@ function listDoubtfulTypes(
 }
 
 /**
- * Compares the GraphQL schemas that two lists of spaces generate, and describes the changes that can break a client. A changed field
- * is reported once, for the type of its rows, and not again for inputs and filters. Custom operations are left out, because the
- * command does not know which operations the running gateways have.
+ * Compares the GraphQL schemas that two lists of spaces generate, and describes the changes that can break a client. Custom
+ * operations are left out, because the command does not know which operations the running gateways have.
  */
 export function* findSchemaBreaks(
   before: readonly Space[],
@@ -55,14 +37,5 @@ export function* findSchemaBreaks(
   const newPart = selectTypes(newSchema, listDoubtfulTypes(newSchema, alikeNames));
   yield;
   const changes = findBreakingChanges(oldPart, newPart);
-  const rowTypeNames = new Set(before.map(({ names }) => names.type));
-  const rowTypeChanges = changes.filter((change) => rowTypeNames.has(parseChangedField(change).typeName));
-
-  function isReported(change: BreakingChange): boolean {
-    if (impliedKinds.has(change.type)) return false;
-    if (rowTypeChanges.includes(change)) return true;
-    return !rowTypeChanges.some((rowTypeChange) => isSameFieldChange(rowTypeChange, change));
-  }
-
-  return changes.filter(isReported).map(({ description }) => description);
+  return changes.filter(({ type }) => !impliedKinds.has(type)).map(({ description }) => description);
 }

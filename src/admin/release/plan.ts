@@ -20,7 +20,7 @@ import { describeDerivedChanges } from './derived-changes.js';
 import { restoreEmptyMaps } from './empty-maps.js';
 import { findMergedClaims } from './merged-claims.js';
 import { warnOfStoredValues } from './stored-values.js';
-import { warnOfTakenNames } from './taken-names.js';
+import { findTakenNames } from './taken-names.js';
 
 /**
  * When a change to the stored spaces may run: at once, when all nodes have the new config.yaml, or when all gateways have it too.
@@ -45,8 +45,6 @@ export interface ReleasePlan {
   readonly spacesWithFirstRule: readonly string[];
   /** A message for each space or field that more users can read or write after the release. */
   readonly widenings: readonly string[];
-  /** A warning for each space that takes the GraphQL name of a served type. */
-  readonly takenNames: readonly string[];
   /** The permissions of `access` that visitors, users and roles gain or lose, as lines of text. */
   readonly grantChanges: readonly string[];
   /** A line for each derived field that is added, changed or dropped. */
@@ -84,12 +82,13 @@ export async function planRelease(
   const obstaclesOfLeaders = sortDistinct(plans.flatMap(({ obstacles }) => obstacles));
   const before = { spaces: currentSpaces, access: parseAccess(plans[0]?.current_access).access };
   const steps = mergeSteps(plans.flatMap((plan) => plan.steps));
+  // A leader can have found the same values already.
+  const obstaclesInRows =
+    obstaclesOfLeaders.length > 0 ? obstaclesOfLeaders : await findMergedClaims(nodes, matches, layouts);
 
   return {
     steps,
-    // A leader can have found the same values already.
-    obstacles:
-      obstaclesOfLeaders.length > 0 ? obstaclesOfLeaders : await findMergedClaims(nodes, matches, layouts),
+    obstacles: [...obstaclesInRows, ...(await runInSlices(findTakenNames(currentSpaces, spaces)))],
     warnings: [
       ...sortDistinct([...plans.flatMap(({ warnings }) => warnings), ...valueWarnings]),
       ...warnOfExpiringDependents(steps, spaces),
@@ -98,7 +97,6 @@ export async function planRelease(
     layouts,
     currentSpaces: identifySpaces(running) === identifySpaces(declaration.given) ? spaces : currentSpaces,
     widenings: findWidenings(matches),
-    takenNames: await runInSlices(warnOfTakenNames(currentSpaces, spaces)),
     grantChanges: describeGrantChanges({ before, after: { spaces, access } }, matches),
     derivedChanges: describeDerivedChanges({ running, next: declaration.given }, matches),
     spacesWithFirstRule: newlyRuledSpaces.map(({ name }) => name),
@@ -168,7 +166,6 @@ export const locatePlanMessages = (plan: ReleasePlan, locate: LocateMessage): Re
   ...plan,
   obstacles: plan.obstacles.map(locate),
   warnings: plan.warnings.map(locate),
-  takenNames: plan.takenNames.map(locate),
 });
 
 /** True if the space has row-level rules, and is served without rules now, possibly under its former name. */

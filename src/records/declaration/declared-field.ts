@@ -139,7 +139,7 @@ function buildBaseField(
     isTree: keys.tree === true && references !== null,
     collation: keys.collation === 'unicode_ci' ? keys.collation : null,
     values: null,
-    enumName: null,
+    enumName: keys.values === undefined ? null : (keys.enum_name ?? null),
     ...parseAccess(keys, path),
     description,
     default: null,

@@ -85,13 +85,26 @@ export function nameEnums(spaces: readonly Space[]): readonly Space[] {
     ]),
   );
 
-  const addEnumName = (space: Space, field: SpaceField): SpaceField => {
-    if (field.values === null) return field;
-    // A GraphQL type cannot have two names, so the enum of a renamed field keeps its former name.
-    const wantedName = space.names.type + pascalCase(field.renamedFrom ?? field.name);
-    const enumName = names.allocate(wantedName, { needs: (name) => listScalarTypeNames({ name }) });
+  const createEnum = (wantedName: string, values: readonly string[]) => ({
+    enumName: names.allocate(wantedName, { needs: (name) => listScalarTypeNames({ name }) }),
     // enum-type.ts keeps one GraphQL type for each list, and a reused field can get another name.
-    return { ...field, enumName, values: [...field.values] };
+    values: [...values],
+  });
+  /** A renamed space shares the enums with a declared name with its former API. */
+  const declaredEnums = new Map<string, ReturnType<typeof createEnum>>();
+
+  const addEnumName = (space: Space, field: SpaceField): SpaceField => {
+    const { values, enumName: declaredName } = field;
+    if (values === null) return field;
+    if (declaredName !== null) {
+      const path = `${space.renamedTo ?? space.name}.${field.name}`;
+      return { ...field, ...declaredEnums.getOrInsertComputed(path, () => createEnum(declaredName, values)) };
+    }
+    // A GraphQL type cannot have two names, so the enum of a renamed field keeps its former name.
+    return {
+      ...field,
+      ...createEnum(space.names.type + pascalCase(field.renamedFrom ?? field.name), values),
+    };
   };
   return spaces.map((space) => mapFields(space, (field) => addEnumName(space, field)));
 }

@@ -26,6 +26,11 @@ export const fieldKeys = {
     type: 'string',
     description: 'The documentation of the field in the GraphQL schema.',
   },
+  enum_name: {
+    type: 'string',
+    default: 'the names of the row type and the field, such as `TaskStatus`',
+    description: 'For a field with `values`: the name of its enum in GraphQL.',
+  },
   generated: {
     type: 'boolean',
     default: '`true` if the key is the first field',

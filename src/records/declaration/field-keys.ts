@@ -35,6 +35,7 @@ export const primaryKeyKeys = pickKeys([
   'default',
   'deprecated',
   'description',
+  'enum_name',
   'generated',
   'index',
   'inverse',
@@ -96,6 +97,13 @@ const keyChecks: Partial<Record<keyof DeclaredFieldKeys, KeyCheck>> = {
   },
   ordered: (_field, { ordered, values }) =>
     ordered === true && values === undefined ? 'is for a field with values only' : null,
+  // The nodes do not use this name, and so do not report its mistakes.
+  enum_name(_field, { enum_name: name = '', values }) {
+    if (values === undefined) return 'is for a field with values only';
+    return /^[A-Z][A-Za-z\d]*$/.test(name)
+      ? null
+      : 'must have only letters and digits, and begin with a capital letter';
+  },
   lowercase({ type, references, isKey, isExisting }, { lowercase }) {
     if (lowercase !== true) return null;
     if (type !== 'string') return 'is for strings only';

@@ -50,7 +50,7 @@ export interface SpaceField extends Required<FieldLimits> {
   readonly values: readonly string[] | null;
   /** True if the enum sorts in the order of its `values`. */
   readonly isOrdered?: boolean | undefined;
-  /** The GraphQL type of a field with `values`. */
+  /** The GraphQL type of a field with `values`. Until `nameEnums` has run, this is only the declared `enum_name`. */
   readonly enumName: string | null;
   /** The permission that a caller needs to see the field. */
   readonly permission: string | null;

@@ -10,9 +10,9 @@ const fields = [
   { name: 'deleted_at', type: 'datetime', is_nullable: true },
 ];
 const describeLoss = (type: string) =>
-  new RegExp(`takes the name of a served type \\(${type}\\).*singular: `);
+  new RegExp(`takes a name that clients use for something else \\(${type}\\).*singular: `);
 
-test('start and plan warn of a space that takes the name of a served type, and both spaces work', async () => {
+test('a save and a plan refuse a space that takes the name of a served type, and a start warns of it', async () => {
   const place = await Place.create();
   onTestFinished(() => place.leave());
   const addSpace = (name: string, keys = {}) =>
@@ -21,18 +21,16 @@ test('start and plan warn of a space that takes the name of a served type, and b
   const first = place.start();
   await first.waitForOutput(/Ctrl-C stops everything/);
 
+  const refusal = await outputAfter(first, () => addSpace('book_orders'));
+  expect(refusal).toMatch(describeLoss('BookOrder'));
+  expect(refusal).toContain('Not reloaded');
   const output = await outputAfter(first, () =>
-    addSpace('book_orders', { unique: [['code', 'deleted_at']] }),
+    addSpace('book_orders', { singular: 'book_order_row', unique: [['code', 'deleted_at']] }),
   );
-  expect(output).toMatch(describeLoss('BookOrder'));
   expect(output).toContain('{ fields: [code], where: { deleted_at: { is_null: true } } }');
   expect(output).toMatch(/Reloaded$/);
-  const added = await place.query(
-    'mutation { addBookOrder(input: { code: "a" }) { bookOrder { __typename } } }',
-  );
-  expect(added).toEqual({ addBookOrder: { bookOrder: { __typename: 'BookOrder' } } });
   const sorted = await place.query(
-    'query ($by: BookOrder_ = { field: ID }) { books(orderBy: $by) { totalCount } }',
+    'query ($by: BookOrder = { field: ID }) { books(orderBy: $by) { totalCount } }',
   );
   expect(sorted).toEqual({ books: { totalCount: 1 } });
 
@@ -48,7 +46,7 @@ test('start and plan warn of a space that takes the name of a served type, and b
   const plan = place.run(['plan'], { CLUSTER_CONFIG: nextConfig });
   await plan.exit();
   expect(plan.output).toMatch(describeLoss('BookConnection'));
-  expect(plan.output).toContain('Ready for employee-gateway release');
+  expect(plan.output).toContain('This file cannot be released');
 
   first.signal('SIGINT');
   await first.exit();
@@ -56,6 +54,5 @@ test('start and plan warn of a space that takes the name of a served type, and b
   const second = place.start();
   await second.waitForOutput(/Ctrl-C stops everything/);
   expect(second.output).toMatch(describeLoss('BookConnection'));
-  expect(second.output).not.toMatch(describeLoss('BookOrder'));
   expect(await place.query('{ books { __typename } }')).toEqual({ books: { __typename: 'BookConnection_' } });
 });

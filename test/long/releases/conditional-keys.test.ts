@@ -135,7 +135,7 @@ test('a unique field becomes a key whose condition has a new field, which is the
 });
 
 test.each([
-  [{ lowercase: true }, /email is unique, but not in lower case.*rows 1 and 5/s],
+  [{ lowercase: true }, /rows 1 and 5 have equal values with email in lower case/],
   [{ collation: 'unicode_ci' }, /rows 1 and 5 have equal values/],
 ])('plan finds the rows that %o makes equal', async (email, message) => {
   const status = { default: 'active', renamed_from: 'state' };

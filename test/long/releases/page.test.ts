@@ -70,7 +70,11 @@ test('release stops at a host that has another file', async () => {
 });
 
 test('plan prints what the page shows', async () => {
-  expect(await command('plan')).toEqual({ code: 0, output: outputOf('plan') });
+  const { code, output } = await command('plan');
+  // The page shows only the first breaks.
+  const shortened = output.replace(/(?<=Breaks in the GraphQL schema\n(?: .*\n){4})(?: .*\n)+/, '  …\n');
+  expect({ code, output: shortened }).toEqual({ code: 0, output: outputOf('plan') });
+  expect(output).toContain('Field AddClientInput.fax was removed.');
   expect(await command('plan', '--positions')).toEqual({ code: 0, output: outputOf('plan --positions') });
 });
 

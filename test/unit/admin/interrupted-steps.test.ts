@@ -134,7 +134,6 @@ const plan = {
   spacesWithFirstRule: [],
   addedConstraints: [],
   widenings: [],
-  takenNames: [],
   grantChanges: [],
   derivedChanges: [],
 };

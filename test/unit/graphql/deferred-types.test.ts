@@ -117,11 +117,12 @@ test('a break in a deferred type is reported', () => {
   expect(runAtOnce(findSchemaBreaks(optional, optional))).toEqual([]);
 });
 
-test('a removed field is reported for its rows, and not again for inputs and filters', () => {
+test('a removed field is reported for its rows, inputs and filters', () => {
   const before = declare({ name: 'title', type: 'string' });
   const after = declare({ name: 'note', type: 'string', is_nullable: true });
   const breaks = runAtOnce(findSchemaBreaks(before, after));
-  expect(breaks.filter((text) => text.includes('.title'))).toEqual(['Field Employee.title was removed.']);
+  for (const type of ['Employee', 'AddEmployeeInput', 'UpdateEmployeeInput', 'EmployeeFilter'])
+    expect(breaks).toContain(`Field ${type}.title was removed.`);
 });
 
 test('sliced work lets the event loop turn', async () => {

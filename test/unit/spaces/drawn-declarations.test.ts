@@ -43,6 +43,7 @@ const exemptions: Exemptions = {
     'space.singular',
     'field.deprecated',
     'field.description',
+    'field.enum_name',
     'derived.description',
   ],
   'It needs other nodes or the spaces of another program, which long/reads/nested draws for reads': [

@@ -1,6 +1,6 @@
-import { parse, validate, validateSchema, type GraphQLSchema } from 'graphql';
+import { findBreakingChanges, parse, validate, validateSchema, type GraphQLSchema } from 'graphql';
 import { expect, test } from 'vitest';
-import { warnOfTakenNames } from '../../../src/admin/release/taken-names.js';
+import { findTakenNames } from '../../../src/admin/release/taken-names.js';
 import { listAllPermissions } from '../../../src/auth/field-permissions.js';
 import { runAtOnce } from '../../../src/base/slices.js';
 import { buildGatewaySchema, printGatewaySchema } from '../../../src/graphql/build-schema.js';
@@ -30,8 +30,8 @@ const customers = {
 
 const buildSchema = (declaration: object) => buildGatewaySchema(declare(declaration), []);
 const listTypeNames = (schema: GraphQLSchema) => Object.keys(schema.getTypeMap());
-const warnOfChange = (before: object, after: object) =>
-  runAtOnce(warnOfTakenNames(declare(before), declare(after)));
+const findTaken = (before: object, after: object) =>
+  runAtOnce(findTakenNames(declare(before), declare(after)));
 
 const generatedTypes = listTypeNames(buildSchema({ customers })).filter(
   (name) => name.includes('Customer') && name !== 'Customer',
@@ -39,7 +39,7 @@ const generatedTypes = listTypeNames(buildSchema({ customers })).filter(
 const toSpaceName = (type: string) => pluralize(snakeCase(type));
 const typeCount = listTypeNames(buildSchema({ customers, others: plain })).length;
 
-test.each(generatedTypes)('%s gives way to a row type, and a release warns of that', (type) => {
+test.each(generatedTypes)('%s gives way to a row type, so that a release refuses that row type', (type) => {
   const name = toSpaceName(type);
   const declaration = { customers, [name]: { ...plain, singular: snakeCase(type) } };
   const schema = buildSchema(declaration);
@@ -48,9 +48,64 @@ test.each(generatedTypes)('%s gives way to a row type, and a release warns of th
   expect(validate(schema, parse(`{ node(nodeId: "") { ... on ${type} { title } } }`))).toEqual([]);
   // A type that had replaced another would be missing here.
   expect(listTypeNames(schema)).toHaveLength(typeCount);
-  expect(warnOfChange({ customers }, declaration)).toEqual([
-    expect.stringMatching(`^spaces.${name}: takes the name of a served type \\(${type}\\b`),
+  expect(findTaken({ customers }, declaration)).toEqual([
+    expect.stringMatching(`^spaces.${name}: takes a name that clients use .*\\b${type}\\b.*singular: `),
   ]);
+});
+
+const enumFieldNames = generatedTypes
+  .filter((type) => type.startsWith('Customer') && !/^Customer(Status|Credit)/.test(type))
+  .map((type) => snakeCase(type.slice('Customer'.length)));
+
+test.each(enumFieldNames)('the enum of a new field %s leaves each served name to its owner', (name) => {
+  const add = (keys: object) => ({
+    customers: {
+      fields: [...customers.fields, { name, type: 'string', values: ['a'], is_nullable: true, ...keys }],
+    },
+  });
+  const [obstacle, ...others] = findTaken({ customers }, add({}));
+  expect(others).toEqual([]);
+  const enumName = obstacle && /^spaces.customers.fields\[4\]: .*`enum_name: (\w+)`$/.exec(obstacle)?.[1];
+  const accepted = add(enumName === undefined ? {} : { enum_name: enumName });
+
+  expect(findTaken({ customers }, accepted)).toEqual([]);
+  expect(findBreakingChanges(buildSchema({ customers }), buildSchema(accepted))).toEqual([]);
+});
+
+const withField = (field: object) => ({ customers: { fields: [...customers.fields, field] } });
+
+test.each([
+  [
+    'Query.customerHistory',
+    { customers, logs: { ...plain, plural: 'customer_history' } },
+    'plural: log_rows',
+  ],
+  ['Query.node', { customers, nodes: plain }, 'singular: node_row'],
+  ['Customer.nodeId', withField({ name: 'node_id', type: 'string' }), 'the new field'],
+  ['UpdateCustomerInput.increment', withField({ name: 'increment', type: 'string' }), 'the new field'],
+  ['CustomerFilter.or', withField({ name: 'or', type: 'string' }), 'the new field'],
+  [
+    'CustomerGroup',
+    withField({ name: 'tier', type: 'string', values: ['a'], enum_name: 'CustomerGroup' }),
+    'enum_name',
+  ],
+])('a release cannot take %s', (name, after, remedy) => {
+  expect(findTaken({ customers }, after)).toEqual([expect.stringMatching(`\\b${name}\\b.*${remedy}`)]);
+});
+
+test('a release cannot make a space give way by another singular', () => {
+  expect(findTaken({ movies: plain }, { movies: plain, movie_orders: plain })).toEqual([
+    expect.stringMatching(/^spaces.movie_orders: .*MovieOrder/),
+  ]);
+});
+
+test('a declared name of an enum stays through renames', () => {
+  const tier = { name: 'tier', type: 'string', values: ['a'], enum_name: 'Tier' };
+  const renamed = { renamed_from: 'users', fields: [id, { ...tier, name: 'level', renamed_from: 'tier' }] };
+  const schema = buildSchema({ people: renamed });
+  expect(validateSchema(schema)).toEqual([]);
+  expect(listTypeNames(schema).filter((name) => name.startsWith('Tier'))).toEqual(['Tier', 'TierFilter']);
+  expect(findTaken({ users: { fields: [id, tier] } }, { people: renamed })).toEqual([]);
 });
 
 test('the console uses the names of the types that have given way', () => {
@@ -117,11 +172,11 @@ test('a random project keeps the names of version 0.9.0, unless they conflict', 
   expect(Math.min(counts.served, counts.refused)).toBeGreaterThan(40);
 });
 
-test('a release warns of a new enum that takes the name of a served enum', () => {
+test('a release refuses a new enum that takes the name of a served enum', () => {
   const before = { posts: withEnum('tag_kind') };
-  expect(warnOfChange(before, { ...before, post_tags: withEnum('kind') })).toEqual([
-    'spaces.post_tags: takes the name of a served type (PostTagKind, PostTagKindFilter), which breaks requests that name this type; ' +
-      'to avoid that, give post_tags another name, such as `singular: post_tag_row`',
+  expect(findTaken(before, { ...before, post_tags: withEnum('kind') })).toEqual([
+    'spaces.post_tags.fields[1]: takes a name that clients use for something else (PostTagKind); ' +
+      'give its enum another name, such as `enum_name: PostTagKindValue`',
   ]);
 });
 
@@ -139,9 +194,15 @@ test.each([
     { staff: { ...plain, singular: 'worker' } },
   ],
   ['a rename', { users: plain }, { people: { ...plain, renamed_from: 'users' } }],
+  [
+    'the removal of a space that a type had given way to',
+    { customers, customer_orders: plain },
+    { customers },
+  ],
+  ['a new enum that gives way', { customers }, withField({ name: 'order', type: 'string', values: ['a'] })],
   ['a first space', {}, { customers, customer_orders: plain }],
-])('a release does not warn of %s', (_what, before, after) => {
-  expect(runAtOnce(warnOfTakenNames(parseDeclaration(before).spaces, declare(after)))).toEqual([]);
+])('a release accepts %s', (_what, before, after) => {
+  expect(runAtOnce(findTakenNames(parseDeclaration(before).spaces, declare(after)))).toEqual([]);
 });
 
 test.each([

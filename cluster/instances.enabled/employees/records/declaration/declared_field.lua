@@ -20,13 +20,14 @@ local FIELD_KEYS = {
     name = 'any', on_remove = 'string', on_update = 'any', pattern = 'string', permission = 'string', read = 'any',
     references = 'string', renamed_from = 'string', same = 'list', transitions = 'any', trim = 'boolean', type = 'any',
     unique = 'boolean', values = 'list', write = 'any', inverse_row = 'string', tree = 'boolean', scale = 'number',
-    ordered = 'boolean', update = 'any',
+    ordered = 'boolean', update = 'any', enum_name = 'string',
 }
 local SERIAL_KEYS = {description = 'string', generated = 'boolean', name = 'any', renamed_from = 'string', type = 'any'}
 local PRIMARY_KEY_KEYS = {
     default = 'any', deprecated = 'any', description = 'string', generated = 'boolean', index = 'boolean', inverse = 'string',
     lowercase = 'boolean', max = 'number', min = 'number', name = 'any', on_remove = 'string', pattern = 'string',
     references = 'string', renamed_from = 'string', same = 'list', type = 'any', unique = 'boolean', values = 'list', inverse_row = 'string',
+    enum_name = 'string',
 }
 -- The gateway has serial ids as doubles, which are exact up to here.
 local MAX_ID = 2 ^ 53 - 1

@@ -9,6 +9,7 @@ local indexes = require('records.catalog.indexes')
 local kinds = require('records.constraints.kinds')
 local limit_plan = require('records.operator.limit_plan')
 local problems = require('records.declaration.problems')
+local released_rows = require('records.schema.released_rows')
 local spaces = require('records.catalog.spaces')
 local tree_depth = require('records.values.tree_depth')
 local trees = require('records.constraints.trees')
@@ -86,14 +87,27 @@ local function warn_of_rows(plan, space, constraint_name, rows)
     end
 end
 
--- Warns of the stored rows that contradict a check, `scale` or `same`, and of the rows that could not be tested.
+-- True if the release changes a field that a constraint reads, also in the row that `same` compares.
+local function reads_changed_field(space, constraint)
+    local running_spaces = spaces.declared()
+    for _, pair in ipairs(constraint.pairs_of_fields or {}) do
+        if released_rows.changes_field(running_spaces[constraint.reference.references], pair.target) then
+            return true
+        end
+    end
+    return released_rows.changes_any(running_spaces[space.name], constraint.fields)
+end
+
+-- Warns of the stored rows that will contradict a check, `scale` or `same`, and of the rows that could not be tested.
 local function test_stored_rows(plan, space, constraint)
     if box.space[space.name].engine == 'vinyl' then
         return warn(plan, space, ('the stored rows were not tested against %s, because they are in vinyl'):format(constraint.name))
     end
 
     local untested_count = 0
-    local rows = contradictions.find_rows(space, function(row)
+    local read_released = released_rows.new_reader(space)
+    local rows = contradictions.find_rows(space, function(stored_row)
+        local row = read_released(stored_row)
         local reference = constraint.reference
         if reference ~= nil and row[reference.number] ~= nil and kinds.find_local_target(space, reference, row) == nil then
             untested_count = untested_count + 1
@@ -138,10 +152,10 @@ local function test_tree(plan, space, constraint, options)
 end
 
 local function test_limits(plan, space, tests_all)
-    local running = spaces.declared()[space.name] or {fields = {}}
+    local running = spaces.declared()[space.name]
     local can_scan = box.space[space.name].engine ~= 'vinyl'
     for _, field in ipairs(space.listed) do
-        if can_scan and limit_plan.needs_test(space, field, running.fields[field.number], tests_all) then
+        if can_scan and limit_plan.needs_test(space, field, running, tests_all) then
             warn_of_rows(plan, space, 'min or max of ' .. field.name, limit_plan.find_rows(space, field))
         end
     end
@@ -215,7 +229,7 @@ function constraint_plan.add(plan, space, new_spaces, tests_all)
             add_step('enforce the constraint ' .. constraint.name)
         end
         local is_about_rows = constraint.is_check or constraint.is_scale or constraint.reference ~= nil
-        local is_due = is_new or tests_all
+        local is_due = is_new or tests_all or reads_changed_field(space, constraint)
         local is_small = not write_pause.has_many_rows(stored_space)
         if is_about_rows and is_due then
             test_stored_rows(plan, space, constraint)

@@ -12,6 +12,7 @@ local layout = require('records.catalog.layout')
 local orders = require('records.rebuild.orders')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
+local released_rows = require('records.schema.released_rows')
 local space_schema = require('records.schema.space_schema')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
@@ -62,21 +63,6 @@ local function find_running_field(test, field)
     return running_field ~= nil and not running_field.is_hidden and running_field or nil
 end
 
--- True if the rows have the same values in a field as before, and these are compared in the same way.
----@param test IntegrityTest
-local function keeps_values(test, field)
-    local former = find_running_field(test, field)
-    if former == nil or (former.is_nullable and field.has_default) then
-        return false
-    end
-    return former.collation == field.collation and former.type_name == field.type_name
-end
-
----@param test IntegrityTest
-local function keeps_all_values(test, fields)
-    return fun.all(function(field) return keeps_values(test, field) end, fields)
-end
-
 local function list_positions(fields)
     return table.concat(fun.map(function(field) return field.number end, fields):totable(), ' ')
 end
@@ -90,15 +76,21 @@ end
 ---@param test IntegrityTest
 local function find_duplicates(test, key, index)
     local matches = key.where and conditional_keys.compile_condition(test.space, key)
+    local columns = key.columns or key.fields
     -- An index has the rows under their present values. Vinyl is on disk, and never scanned.
     local is_vinyl = box.space[test.space.name].engine == 'vinyl'
-    if index ~= nil and (is_vinyl or keeps_all_values(test, key.columns or key.fields)) then
+    if index ~= nil and (is_vinyl or not released_rows.changes_any(test.running, columns)) then
         return contradictions.in_unique(test.space, key.fields, index, matches)
     elseif is_vinyl then
         warn(test, key.fields[1], NOT_TESTED:format(key.name or 'the unique key'))
         return nil
     end
-    return contradictions.in_unique_by_scan(test.space, key.fields, matches)
+    local duplicates = contradictions.in_unique_by_scan(test.space, key.fields, matches)
+    local converted = fun.filter(released_rows.awaits_lowercase, columns):totable()
+    if duplicates == nil or #converted == 0 then
+        return duplicates
+    end
+    return ('%s with %s in lower case'):format(duplicates, indexes.names_of(converted, ' and '))
 end
 
 -- Returns true if rows violate the key.
@@ -109,7 +101,7 @@ local function test_plain_key(test, fields)
     local function is_same_key(other)
         return list_positions(other) == list_positions(fields)
     end
-    local has_same_values = keeps_all_values(test, fields)
+    local has_same_values = not released_rows.changes_any(test.running, fields)
     local is_added = not has_same_values or not fun.any(is_same_key, test.running.unique)
     local is_foreign = ownership.is_existing(space)
     if is_enforced(stored_space, fields) and (has_same_values or is_foreign) then
@@ -135,7 +127,8 @@ end
 ---@param key ConditionalKey
 local function test_conditional_key(test, key)
     local running_keys = test.running and test.running.conditional_keys or {}
-    local is_added = not fun.any(function(other) return other.signature == key.signature end, running_keys)
+    local is_declared = fun.any(function(other) return other.signature == key.signature end, running_keys)
+    local is_added = not is_declared or released_rows.changes_any(test.running, key.columns)
     if not is_added and not test.tests_all then
         return
     end
@@ -183,7 +176,7 @@ end
 ---@param test IntegrityTest
 local function test_reference(test, field)
     local former = find_running_field(test, field)
-    local is_added = former == nil or former.references ~= field.references or (former.is_nullable and field.has_default)
+    local is_added = former == nil or former.references ~= field.references or released_rows.changes_field(test.running, field)
     local is_unchecked = field.entry ~= nil and (field.entry.references ~= field.references or field.entry.has_unchecked_rows)
     local is_empty = field.entry == nil and not ownership.is_existing(test.space) and stamps.choose_default(field) == nil
     if is_empty or not (is_added or is_unchecked or test.tests_all) then

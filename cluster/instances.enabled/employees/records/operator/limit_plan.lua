@@ -1,7 +1,7 @@
 -- Finds the stored strings and numbers that are outside a new `min` or `max`, for operator/constraint_plan.lua. The command itself
 -- tests the limits of bytes, together with patterns (src/admin/release/stored-values.ts).
 local contradictions = require('records.schema.contradictions')
-local field_values = require('records.constraints.field_values')
+local released_rows = require('records.schema.released_rows')
 local utf8 = require('utf8')
 
 local limit_plan = {}
@@ -30,14 +30,20 @@ local function is_outside_limits(field, value)
 end
 
 --- True if the stored values of a declared field must be compared with its limits.
----@param running_field table? The field in the running declaration.
+---@param running BoundSpace? The same space in the running declaration.
 ---@param tests_all boolean? True to test a declared limit even if it is not new.
-function limit_plan.needs_test(space, field, running_field, tests_all)
+function limit_plan.needs_test(space, field, running, tests_all)
     if field.type.limits == nil or field.type_name == 'varbinary' then
         return false
-    elseif tests_all then
-        local entry = space.entry.fields[field.place]
-        return entry.min ~= nil or entry.max ~= nil
+    end
+    local entry = space.entry.fields[field.place]
+    local has_declared_limit = entry.min ~= nil or entry.max ~= nil
+    if tests_all then
+        return has_declared_limit
+    end
+    local running_field = running and running.fields[field.number]
+    if has_declared_limit and running_field ~= nil and released_rows.changes_field(running, field) then
+        return true
     end
     return running_field ~= nil and running_field.type_name == field.type_name and is_narrower(field, running_field)
 end
@@ -45,7 +51,7 @@ end
 --- Returns a text that names the rows whose value is outside the limits of a field, or nil.
 function limit_plan.find_rows(space, field)
     return contradictions.find_rows(space, function(row)
-        return is_outside_limits(field, field_values.get(row, field))
+        return is_outside_limits(field, released_rows.get(row, field))
     end)
 end
 

@@ -78,7 +78,7 @@ local function add_step(plan, space, change)
     table.insert(plan.steps, step)
 
     if change.find_obstacle then
-        add_problem(plan.obstacles, space, change.number, change.find_obstacle())
+        add_problem(plan.obstacles, space, change.number, change.find_obstacle({skips_declared_keys = true}))
     end
 end
 

@@ -22,12 +22,15 @@ local lowercase_alterations = require('records.schema.lowercase_alterations')
 local values = require('records.values.values')
 local write_pause = require('records.storage.write_pause')
 
+---@class ObstacleOptions
+---@field skips_declared_keys boolean? True in a plan, which tests each declared unique key once, against all changes.
+
 ---@class AlterationStep
 ---@field stage integer When the step may run: at once, when all nodes agree, or when the gateways agree too (schema/agreement.lua).
 ---@field text string What the step does, for operators.
 ---@field number integer? The position of the field that the step is about.
 ---@field work 'scan'|'pause'|'rewrite'|'erase'|nil What the step does with each row. With 'pause', writes wait meanwhile.
----@field find_obstacle (fun(): string?)? Returns a message that names the rows which prevent the step, or nil.
+---@field find_obstacle (fun(options: ObstacleOptions?): string?)? Returns a message that names the rows which prevent the step, or nil.
 ---@field run function Makes the change. Idempotent.
 ---@field refuses_older_gateways boolean? True if requests of gateways with an older declaration can fail afterwards.
 ---@field checks_format boolean? True if Tarantool checks all rows against the new entry of the field, which can need a rebuild.

@@ -2,16 +2,17 @@
 -- New writes must satisfy the constraint; these rows stay unchanged, and are reported until they are corrected.
 local binary = require('records.values.binary')
 local buckets = require('records.catalog.buckets')
+local collation = require('records.values.collation')
 local cursors = require('records.read.cursors')
 local digest_set = require('records.values.digest_set')
 local fun = require('fun')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local problems = require('records.declaration.problems')
+local released_rows = require('records.schema.released_rows')
 local row_progress = require('records.storage.row_progress')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
-local utf8 = require('utf8')
 local values = require('records.values.values')
 
 local contradictions = {}
@@ -129,6 +130,16 @@ local function find_values(space, field, is_wrong)
     end, {can_borrow = not refers_to_vinyl})
 end
 
+-- Like find_values(), and a row without a value counts as a row with the default that it shows.
+local function find_shown_values(space, field, is_wrong)
+    local default = stamps.choose_default(field)
+    local stored_space = box.space[space.name]
+    if default == nil or not is_wrong(default) or stored_space.engine == 'vinyl' then
+        return find_values(space, field, is_wrong)
+    end
+    return find_by_scan(stored_space.index[0], function(row) return is_wrong(released_rows.get(row, field)) end)
+end
+
 -- True if the row with this id would be on this shard.
 local function belongs_here(name, id)
     if not buckets.is_on() or spaces.declared()[name] == nil then
@@ -147,17 +158,7 @@ end
 
 -- Returns a message that names the rows with an id in a reference for which is_missing(id) holds, or nil. A default counts as an id.
 function contradictions.find_dangling(space, field, is_missing)
-    local default = stamps.choose_default(field)
-    local stored_space = box.space[space.name]
-    local dangling, count
-    if default ~= nil and is_missing(default) and stored_space.engine ~= 'vinyl' then
-        dangling, count = find_by_scan(stored_space.index[0], function(row)
-            local id = row[field.number]
-            return id == nil or (field.type.has(id) and is_missing(id))
-        end)
-    else
-        dangling, count = find_values(space, field, function(id) return field.type.has(id) and is_missing(id) end)
-    end
+    local dangling, count = find_shown_values(space, field, function(id) return field.type.has(id) and is_missing(id) end)
     return count > 0
         and ('%s of %s refers to no row of %s'):format(field.name, name_rows(space, dangling, count), field.references) or nil
 end
@@ -172,13 +173,13 @@ end
 
 -- Returns a message if rows have a value that the enum of a field lacks, or nil.
 function contradictions.in_values(space, field)
-    local wrong, count = find_values(space, field, function(value) return not field.has_value[value] end)
+    local wrong, count = find_shown_values(space, field, function(value) return not field.has_value[value] end)
     return count > 0
         and ('%s of %s is not among its values; list the value, or change the rows'):format(field.name, name_rows(space, wrong, count)) or nil
 end
 
--- Returns a string that is the same for rows with equal values in a unique key, with the texts of a collation in lower case. Returns nil
--- if a value is null. Here and below, `matches(row)` is the condition of the key, if it has one.
+-- Returns a string that is the same for rows with equal values in a unique key, or nil if a value is null.
+-- Here and below, `matches(row)` is the condition of the key, if it has one.
 local function encode_key(fields, row, matches)
     if matches ~= nil and not matches(row) then
         return nil
@@ -186,15 +187,11 @@ local function encode_key(fields, row, matches)
     local compared = {}
     for _, field in ipairs(fields) do
         local value = row[field.number]
-        if value == nil then
-            value = stamps.choose_default(field)
-        end
         if field.collation ~= nil and type(value) == 'string' then
-            value = utf8.lower(value)
+            value = collation.to_key(value)
         end
         compared[field.number] = value
     end
-    -- The type of a field with `lowercase: true` has the same key for all spellings.
     return values.key_of(fields, compared)
 end
 
@@ -248,11 +245,12 @@ function contradictions.in_unique(space, fields, index, matches)
     return message and message .. (groups > #named and (' (%d groups in all)'):format(groups) or '')
 end
 
--- Searches without an index, and compares the values that the rows will have: with their defaults, and with the texts of a collation in
--- lower case. Returns a text for each of the first groups of equal rows, and the number of the rows that repeat an earlier row.
+-- Searches without an index, and compares the rows as they will be after the release. Returns a text for each of the first groups of
+-- equal rows, and the number of the rows that repeat an earlier row.
 function contradictions.find_equal_rows(space, fields, matches)
+    local read_released = released_rows.new_reader(space)
     local function encode_row(row)
-        return encode_key(fields, row, matches)
+        return encode_key(fields, read_released(row), matches)
     end
     -- With room for the rows that arrive during the scan.
     local add_to_seen = digest_set.new(math.ceil(1.1 * box.space[space.name]:len()) + 1000)

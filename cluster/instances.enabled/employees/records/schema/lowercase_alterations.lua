@@ -13,7 +13,6 @@ local contradictions = require('records.schema.contradictions')
 local digest_set = require('records.values.digest_set')
 local field_edits = require('records.schema.field_edits')
 local fun = require('fun')
-local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
 local json = require('json')
 local lowercase = require('records.values.lowercase')
@@ -23,13 +22,16 @@ local lowercase_alterations = {}
 -- The most groups of colliding rows that one message names.
 local MAX_GROUPS = 5
 
---- Returns the unique keys that contain a field, each as a list of fields. A stored unique index counts even if it is no longer
---- declared, because it is dropped only after the conversion.
+--- Returns the unique keys that read a field. A stored unique index counts even if it is no longer declared, because it is dropped only
+--- after the conversion.
 ---@param space BoundSpace
 ---@param field BoundField
----@return BoundField[][]
+---@return {fields: BoundField[], conditional: ConditionalKey?, is_declared: boolean?}[]
 local function list_unique_keys(space, field)
-    local keys = table.copy(space.unique)
+    local keys = {}
+    for _, fields in ipairs(space.unique) do
+        table.insert(keys, {fields = fields, is_declared = true})
+    end
     for _, handle in ipairs(indexes.handles(box.space[space.name])) do
         local fields = {}
         for _, part in ipairs(handle.parts) do
@@ -38,17 +40,22 @@ local function list_unique_keys(space, field)
         -- An index that has the whole primary key cannot have duplicates.
         local has_primary_key = fun.all(function(key_field) return fun.index(key_field, fields) ~= nil end, space.key)
         if handle.unique and not has_primary_key then
-            table.insert(keys, fields)
+            table.insert(keys, {fields = fields})
         end
     end
 
     local found = {}
     local is_listed = {}
-    for _, fields in ipairs(keys) do
-        local names = indexes.names_of(fields, ' ')
-        if fun.index(field, fields) ~= nil and not is_listed[names] then
+    for _, key in ipairs(keys) do
+        local names = indexes.names_of(key.fields, ' ')
+        if fun.index(field, key.fields) ~= nil and not is_listed[names] then
             is_listed[names] = true
-            table.insert(found, fields)
+            table.insert(found, key)
+        end
+    end
+    for _, key in ipairs(space.conditional_keys) do
+        if fun.index(field, key.columns) ~= nil then
+            table.insert(found, {fields = key.fields, conditional = key, is_declared = true})
         end
     end
     return found
@@ -66,31 +73,24 @@ local function find_collisions_in_key(space, fields, matches)
 end
 
 local function has_unconverted_row(space, field)
-    local yield_if_due = garbage.pacer()
-    for _, row in box.space[space.name].index[0]:pairs() do
+    return contradictions.has_row(space, function(row)
         local value = row[field.number]
-        if value ~= nil and lowercase.convert(value) ~= value then
-            return true
-        end
-        yield_if_due()
-    end
-    return false
+        return value ~= nil and lowercase.convert(value) ~= value
+    end)
 end
 
-local function find_collisions(space, field)
-    local unique_keys = list_unique_keys(space, field)
-    local keys_with_condition = fun.filter(function(key) return fun.index(field, key.fields) ~= nil end, space.conditional_keys):totable()
-    if #unique_keys + #keys_with_condition == 0 or not has_unconverted_row(space, field) then
+---@param options ObstacleOptions?
+local function find_collisions(space, field, options)
+    local keys = list_unique_keys(space, field)
+    if options ~= nil and options.skips_declared_keys then
+        keys = fun.filter(function(key) return not key.is_declared end, keys):totable()
+    end
+    if #keys == 0 or not has_unconverted_row(space, field) then
         return nil
     end
-    for _, fields in ipairs(unique_keys) do
-        local message = find_collisions_in_key(space, fields)
-        if message ~= nil then
-            return message
-        end
-    end
-    for _, key in ipairs(keys_with_condition) do
-        local message = find_collisions_in_key(space, key.fields, conditional_keys.compile_condition(space, key))
+    for _, key in ipairs(keys) do
+        local matches = key.conditional and conditional_keys.compile_condition(space, key.conditional)
+        local message = find_collisions_in_key(space, key.fields, matches)
         if message ~= nil then
             return message
         end
@@ -188,7 +188,9 @@ local function plan_first_pass(space, field, add_step)
         work = 'rewrite',
         text = 'convert its values to lower case',
         next_text = SECOND_PASS_TEXT,
-        find_obstacle = function() return lowercase_alterations.find_merged_claims(space, field) or find_collisions(space, field) end,
+        find_obstacle = function(options)
+            return lowercase_alterations.find_merged_claims(space, field) or find_collisions(space, field, options)
+        end,
         run = function()
             if field.entry.lowercase == nil then
                 record_progress(space, field, 'converting')
@@ -208,7 +210,7 @@ local function plan_second_pass(space, field, add_step)
         number = field.number,
         work = 'scan',
         text = SECOND_PASS_TEXT,
-        find_obstacle = function() return find_collisions(space, field) end,
+        find_obstacle = function(options) return find_collisions(space, field, options) end,
         run = function()
             convert_rows(space, field)
             record_progress(space, field, 'complete')

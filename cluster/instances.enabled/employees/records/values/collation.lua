@@ -232,6 +232,36 @@ function collation.add(sorted, text)
     return found or text
 end
 
+-- A sorted list with one spelling of each character that to_key() has met. It begins with those in ASCII, as "ss" for "ß".
+local spellings
+-- {character -> its entry in `spellings`}
+local spellings_by_character = {}
+
+local function list_ascii_spellings()
+    local sorted = {''}
+    for code = 0x20, 0x7E do
+        collation.add(sorted, string.char(code):lower())
+    end
+    for first = ('a'):byte(), ('z'):byte() do
+        for second = ('a'):byte(), ('z'):byte() do
+            collation.add(sorted, string.char(first, second))
+        end
+    end
+    return sorted
+end
+
+local function spell(character)
+    spellings = spellings or list_ascii_spellings()
+    spellings_by_character[character] = spellings_by_character[character] or collation.add(spellings, character)
+    return spellings_by_character[character]
+end
+
+-- Returns a string that is the same, within this process, for texts that are equal by the collation. It compares single characters, and
+-- so misses the few that equal three letters, or two letters outside ASCII.
+function collation.to_key(text)
+    return (texts.compose(text):lower():gsub('[%c\194-\244][\128-\191]*', spell))
+end
+
 -- Adds a text of a filter to a sorted list.
 function collation.add_operand(sorted, text)
     local folded = fold(text)
