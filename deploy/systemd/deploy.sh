@@ -336,10 +336,23 @@ install() {
   done
 }
 
+# Takes the options of release, and passes only each --confirm-type on to plan.
+plan_release() (
+  previous=
+  for option; do
+    shift
+    case $previous,$option in
+      --confirm-type,* | *,--confirm-type*) set -- "$@" "$option" ;;
+    esac
+    previous=$option
+  done
+  plan "$@"
+)
+
 release() {
   require_proxy_files $(list_hosts employee-proxy)
   require_versions $(list_hosts employee-)
-  plan
+  plan_release "$@"
   admit_nodes new-nodes $(list_hosts employee-)
   for host in $(list_hosts employee-); do install_host "$host"; done
   run_command release "$@"

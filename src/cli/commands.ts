@@ -109,6 +109,13 @@ const developmentCommands: CommandDefinitions = {
   },
 };
 
+const confirmTypeOption = {
+  '--confirm-type': {
+    placeholder: 'space.field',
+    description: 'Confirm that custom code is ready for another type of this field. Repeatable',
+  },
+};
+
 const deploymentCommands: CommandDefinitions = {
   setup: {
     summary: 'Write the files for production into deploy/',
@@ -185,6 +192,7 @@ const deploymentCommands: CommandDefinitions = {
     options: {
       '--all-constraints': { description: 'Test the stored rows against all constraints, not only new ones' },
       '--positions': { description: 'Show only the stored names and positions of the fields' },
+      ...confirmTypeOption,
       ...operatorOptions,
     },
     example: 'plan --password-file secret',
@@ -193,7 +201,7 @@ const deploymentCommands: CommandDefinitions = {
   release: {
     summary: 'Apply changed files without a restart',
     details: 'Each node and each gateway loads the files from its own host.',
-    options: { ...defineTimeoutOption('release'), ...operatorOptions },
+    options: { ...confirmTypeOption, ...defineTimeoutOption('release'), ...operatorOptions },
     example: 'release --timeout 120',
     load: async () => (await import('./release.js')).runReleaseCommand,
   },

@@ -6,11 +6,12 @@ import { checkOptions } from '../admin/checks/option-checks.js';
 import { omitRuleAndOptionWarnings } from '../admin/checks/remaining-warnings.js';
 import type { NodeSteps } from '../admin/node-steps.js';
 import { findSchemaBreaks } from '../admin/release/breaks.js';
-import { describeCodeVersions } from '../admin/release/gateway-code.js';
+import { describeCodeVersions, listGatewayCode } from '../admin/release/gateway-code.js';
 import { reportPlanProgress } from '../admin/release/leader-progress.js';
 import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
 import { locatePlanMessages, planRelease, type ReleasePlan } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';
+import { listUnconfirmed } from '../admin/release/retyped-fields.js';
 import { findRulesWithoutIssuer, issuerRuleAdvice } from '../auth/issuer-rules.js';
 import { OperatorError } from '../base/errors.js';
 import { showReportedProgress, type Terminal } from '../base/terminal.js';
@@ -19,7 +20,7 @@ import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
 import { assertSafeOptions } from '../config/options/unsafe-options.js';
 import { warnOfDoubledFields } from '../extensions/database/plain-rows.js';
-import { loadProject } from '../extensions/load.js';
+import { loadProject, noCodeDigest } from '../extensions/load.js';
 import { findStaleTypesWarnings } from '../extensions/space-types.js';
 import { assembleGatewaySchema } from '../graphql/build-schema.js';
 import { checkPlugins } from '../graphql/plugins.js';
@@ -208,13 +209,28 @@ function runWithPrintedPlan(
       ...planOfLeaders.warnings,
       ...(await warnOfReturningKinds(connection.shards, project.tasks)),
     ];
-    const completePlan = addLocalFindings({ ...planOfLeaders, warnings }, { nodes, cluster, project });
+    const retypedFields = hasCustomCode(project, nodes) ? planOfLeaders.retypedFields : [];
+    const obstacles = [
+      ...planOfLeaders.obstacles,
+      ...listUnconfirmed(retypedFields, args.getValues('--confirm-type')),
+    ];
+    const completePlan = addLocalFindings(
+      { ...planOfLeaders, warnings, obstacles },
+      { nodes, cluster, project },
+    );
     const plan = locatePlanMessages(completePlan, await readMessageLocator(cluster));
     const breaks = await runInSlices(findSchemaBreaks(plan.currentSpaces, cluster.spaces));
     terminal.say(`Plan for ${cluster.path}\n`);
     terminal.say(renderPlan(plan, { breaks, spaces: cluster.spaces, paint: terminal.paint }));
     return command(plan, { ...session, nodes }, project);
   });
+}
+
+/** A command can have only config.yaml, as on the host of a node. Then only the gateways know whether there is custom code. */
+function hasCustomCode({ hasOperations, codeDigest }: ProjectReport, nodes: NodeSteps): boolean {
+  if (codeDigest !== noCodeDigest) return hasOperations;
+  const statuses = listAllNodes(nodes.shards).flatMap(({ status }) => status ?? []);
+  return listGatewayCode(statuses).some(({ code }) => code !== noCodeDigest);
 }
 
 /** The leaders can need minutes to compare millions of rows with the file. */

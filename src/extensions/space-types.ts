@@ -147,7 +147,11 @@ const typesByScalar: Readonly<Record<string, string>> = {
 
 function printNonNullType(field: SpaceField): string {
   const enumValues = field.values;
-  if (enumValues !== null) return `(${printStringUnion(enumValues)})`;
+  return enumValues === null ? getTypeInCode(field) : `(${printStringUnion(enumValues)})`;
+}
+
+/** Returns the TypeScript type of the values that custom code gets for a field, without null. An enum is a string. */
+export function getTypeInCode(field: SpaceField): string {
   // A serial field holds ids that the database generates. Operations get these ids as numbers.
   if (field.isSerial) return 'number';
   return typesByScalar[getFieldType(field).scalar.name] ?? 'string';

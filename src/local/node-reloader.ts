@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { mergeRepeatedWarnings } from '../base/repeated-warnings.js';
 import { isObject } from '../base/json.js';
@@ -10,7 +11,9 @@ import { reportPlanProgress, waitForChanges } from '../admin/release/leader-prog
 import { locatePlanMessages, planRelease, type ReleasePlan, releaseStages } from '../admin/release/plan.js';
 import { describeExpiry } from '../admin/release/plan-text.js';
 import { Release } from '../admin/release/release.js';
+import { describeRetypedField } from '../admin/release/retyped-fields.js';
 import { extendForSpaces } from '../admin/waits.js';
+import { getOperationsFolder } from '../extensions/load.js';
 import { getUsedMemory, listAllNodes, type ObservedShards } from '../shards/observed-shards.js';
 import { getAppliedConfigPath, writeAppliedConfig } from './applied-config.js';
 import { createConsoleEvaluator } from './node-console.js';
@@ -110,6 +113,9 @@ export class NodeReloader {
     this.#outdatedNodes = new Set(release.outdatedNodes);
     this.#appliedCluster = cluster;
     for (const warning of mergeRepeatedWarnings(listWarnings(plan), cluster.spaces)) this.#print(warning);
+    // A save needs no confirmation: it has written the new types, by which the editor shows the code to adapt.
+    const retypedFields = existsSync(getOperationsFolder(cluster)) ? plan.retypedFields : [];
+    for (const field of retypedFields) this.#print(describeRetypedField(field));
 
     // Some steps can run only after all nodes and gateways have the new configuration.
     const hasFinalSteps = plan.steps.some(({ stage }) => stage === releaseStages.allAgree);

@@ -19,6 +19,7 @@ import { findWidenings } from './access/widenings.js';
 import { describeDerivedChanges } from './derived-changes.js';
 import { restoreEmptyMaps } from './empty-maps.js';
 import { findMergedClaims } from './merged-claims.js';
+import { findRetypedFields, type RetypedField } from './retyped-fields.js';
 import { warnOfStoredValues } from './stored-values.js';
 import { findTakenNames } from './taken-names.js';
 
@@ -49,6 +50,8 @@ export interface ReleasePlan {
   readonly grantChanges: readonly string[];
   /** A line for each derived field that is added, changed or dropped. */
   readonly derivedChanges: readonly string[];
+  /** The fields that custom code gets as another type, whether or not the project has such code. */
+  readonly retypedFields: readonly RetypedField[];
 }
 
 interface PlanOptions {
@@ -99,6 +102,7 @@ export async function planRelease(
     widenings: findWidenings(matches),
     grantChanges: describeGrantChanges({ before, after: { spaces, access } }, matches),
     derivedChanges: describeDerivedChanges({ running, next: declaration.given }, matches),
+    retypedFields: findRetypedFields(matches),
     spacesWithFirstRule: newlyRuledSpaces.map(({ name }) => name),
   };
 }

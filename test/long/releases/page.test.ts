@@ -189,12 +189,16 @@ test('a type and a default change, and change back, beside a gateway that keeps 
       status: { default: 'CLOSED' },
     }),
   );
-  expect(await command('release', '--timeout', '10')).toEqual(fails(/in part/));
+  expect(await command('release', '--timeout', '10', '--confirm-type', 'customers.limit')).toEqual(
+    fails(/in part/),
+  );
   expect(await client.post('{ customer(id: 1) { credit limit } }')).toEqual({
     data: { customer: { credit: 100, limit: 100 } },
   });
   await putOnHosts(declare({}));
-  expect(await command('release')).toEqual(succeeds(/rename limit to credit[^]*Released/));
+  expect(await command('release', '--confirm-type', 'customers.credit')).toEqual(
+    succeeds(/rename limit to credit[^]*Released/),
+  );
   await late.end('SIGKILL');
 });
 
@@ -206,7 +210,7 @@ test('a rollback is a release of the former file, as far as the rows fit it', as
     ['fax', 'code'].includes(field.name) ? { ...field, is_nullable: true } : field,
   );
   await putOnHosts({ clients: { fields } });
-  expect(await command('release')).toEqual(succeeds(/Released/));
+  expect(await command('release', '--confirm-type', 'clients.credit')).toEqual(succeeds(/Released/));
   expect(await client.post('{ clients { nodes { name fax credit } } }')).toEqual({
     data: {
       clients: {

@@ -1,10 +1,10 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { patience, useProject } from './project.js';
 
-const { cluster, command, release, send } = useProject(
+const { cluster, command, plan, release, save, send } = useProject(
   { invitations: { fields: fieldsOf('id:unsigned code:string') } },
   { names: ['instance001'] },
 );
@@ -51,4 +51,21 @@ test('a release warns of a field with two names, and code that reads a lost name
   await expect
     .poll(() => send('{ read(name: "salary") }'), { timeout: patience.timeoutMs })
     .toEqual({ read: 'undefined' });
+});
+
+test('a release that gives custom code another type needs the confirmation of that field', async () => {
+  const workers = { fields: fieldsOf('id:unsigned pay:unsigned', { pay: { max: 2 ** 40 } }) };
+  const refusal = {
+    code: 1,
+    output: expect.stringContaining('workers.pay: custom code gets a string in place of a number'),
+  };
+  await save({ workers });
+  expect(await command('release --confirm-type workers.id')).toEqual(refusal);
+  expect(await send('{ worker(id: 1) { pay } }')).toEqual({ worker: { pay: 5 } });
+
+  // The command has only config.yaml, but the gateway still runs the code.
+  await rm(join(cluster().directory, 'operations'), { recursive: true });
+  expect(await plan({ workers })).toEqual(refusal);
+  expect(await command('release --confirm-type workers.pay')).toMatchObject({ code: 0 });
+  expect(await send('{ worker(id: 1) { pay } }')).toEqual({ worker: { pay: '5' } });
 });

@@ -136,6 +136,7 @@ const plan = {
   widenings: [],
   grantChanges: [],
   derivedChanges: [],
+  retypedFields: [],
 };
 const timeouts = { absenceMs: 60_000, agreementMs: 60_000, replicationMs: 60_000 };
 
