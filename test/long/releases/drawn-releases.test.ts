@@ -4,9 +4,10 @@ import { commandFor, expectExit } from '../../support/backups.js';
 import { withSettings } from '../../support/cluster.js';
 import { declareRole, getSpace, listUniqueKeys, type Declaration } from '../../support/drawn/declaration.js';
 import { drawDeclaration } from '../../support/drawn/draw-declaration.js';
-import { drawNextRelease, type NextRelease } from '../../support/drawn/draw-next-release.js';
+import { drawNextRelease, takesServedName, type NextRelease } from '../../support/drawn/draw-next-release.js';
 import { isAdded } from '../../support/drawn/draw-releases.js';
 import { drawWrite, listSettableFields } from '../../support/drawn/draw-writes.js';
+import { expectSameHistory, readHistory } from '../../support/drawn/history-steps.js';
 import { expectIndexedReads, expectUniqueKeys, getBypassingSight } from '../../support/drawn/index-steps.js';
 import { Project } from '../../support/drawn/project.js';
 import {
@@ -25,11 +26,27 @@ const suffixes = ['a', 'b', 'c', 'd'];
 const candidateCount = 60;
 const exercisedCases = new Set<string>();
 
+/** Custom code gets a decimal as a string, so the release needs a confirmation. */
+function listConfirmations(before: Declaration, after: Declaration): readonly string[] {
+  return after.spaces.flatMap(({ name, fields }) => {
+    const integerNames = getSpace(before, name)
+      .fields.filter(({ type }) => type === 'unsigned')
+      .map((field) => field.name);
+    const retyped = fields.filter(
+      (field) =>
+        field.type === 'decimal' &&
+        integerNames.some((each) => [field.name, field.renamed_from].includes(each)),
+    );
+    return retyped.flatMap((field) => ['--confirm-type', `${name}.${field.name}`]);
+  });
+}
+
 /** Resolves to the plan and the outcome that the command prints. */
 async function runRelease(project: Project, declaration: Declaration, exitCode: number): Promise<string> {
   project.note(`release ${JSON.stringify(declareRole(declaration))}`);
   await project.cluster.reconfigure(withSettings(declareRole(declaration)));
-  return expectExit(commandFor(project.cluster, ['release']), exitCode);
+  const confirmations = listConfirmations(project.declaration, declaration);
+  return expectExit(commandFor(project.cluster, ['release', ...confirmations]), exitCode);
 }
 
 function readSection(output: string, title: string): readonly string[] {
@@ -62,29 +79,39 @@ function expectNamedRows(lines: readonly string[], findings: readonly Omit<Viola
   }
 }
 
+const countTakenNames = ({ declaration }: NextRelease): number =>
+  declaration.spaces.flatMap(({ fields }) => fields.filter(takesServedName)).length;
+
+function listRefusalCases(release: NextRelease): readonly string[] {
+  const kinds = new Set<string>(findViolations(release).map(({ kind }) => kind));
+  // Only draw-next-release.ts declares this key, whose rows begin to match when a later release changes the field of the condition.
+  const hasChangedCondition = findViolations(release).some(({ subject }) => subject === 'amount is unique');
+  if (hasChangedCondition) kinds.add('changed condition');
+  if (countTakenNames(release) > 0) kinds.add('served name');
+  return [...kinds].map((kind) => `refused for a ${kind}`);
+}
+
 async function expectRefusal(project: Project, release: NextRelease): Promise<void> {
   const schema = printSchema(await project.readSchema());
   const output = await runRelease(project, release.declaration, 1);
-  const violations = findViolations(release);
-  expectNamedRows(readSection(output, 'In the way'), violations);
+  const { aboutNames = [], aboutRows = [] } = Object.groupBy(readSection(output, 'In the way'), (line) =>
+    line.includes('takes a name') ? 'aboutNames' : 'aboutRows',
+  );
+  expectNamedRows(aboutRows, findViolations(release));
+  expect(aboutNames.length > 0).toBe(countTakenNames(release) > 0);
   await project.expectData(project.data);
   expect(printSchema(await project.readSchema())).toBe(schema);
-  for (const { kind } of violations) exercisedCases.add(`refused for a ${kind}`);
+  for (const name of listRefusalCases(release)) exercisedCases.add(name);
 }
 
-/** Leaves only the field and the kind of a break. */
-const toGist = (description: string) => description.replace(/^(?:Field|Argument) \w+(\.\S+ \w+ \w+).*/, '$1');
-
-/** The plan omits the types that have gone with their fields, and repeats no change of a row type for its inputs and filters. */
+/** The plan omits the types that have gone with their fields. No type has given way, which would add a name that ends in `_`. */
 function expectBreaks(output: string, before: GraphQLSchema, after: GraphQLSchema): void {
   const listed = readSection(output, 'Breaks in the GraphQL schema');
   const changes = findBreakingChanges(before, after).filter(
     ({ type }) => type !== BreakingChangeType.TYPE_REMOVED,
   );
-  const descriptions = changes.map(({ description }) => description);
-  expect(descriptions).toEqual(expect.arrayContaining([...listed]));
-
-  expect(new Set(listed.map(toGist)), descriptions.join('\n')).toEqual(new Set(descriptions.map(toGist)));
+  expect(listed.toSorted()).toEqual(changes.map(({ description }) => description).toSorted());
+  expect(Object.keys(after.getTypeMap()).filter((name) => name.endsWith('_'))).toEqual([]);
   if (listed.length > 0) exercisedCases.add('a break');
 }
 
@@ -119,9 +146,11 @@ function listFilledStructures(
 async function expectRelease(project: Project, release: NextRelease): Promise<void> {
   const before = { declaration: project.declaration, data: project.data };
   const formerSchema = await project.readSchema();
+  const formerHistory = await readHistory(project);
   const output = await runRelease(project, release.declaration, 0);
   project.declaration = release.declaration;
   await project.expectData(release.data);
+  if (expectSameHistory(formerHistory, await readHistory(project)) > 0) exercisedCases.add('a past version');
 
   const replaced = findReplacedNulls(before, release);
   expectNamedRows(
@@ -158,8 +187,7 @@ const countNew = (cases: readonly string[]) => cases.filter((name) => !exercised
 const chooseBest = (candidates: readonly NextRelease[], rate: (release: NextRelease) => number) =>
   candidates.toSorted((a, b) => rate(b) - rate(a))[0];
 
-const rateRefusal = (release: NextRelease) =>
-  countNew([...new Set(findViolations(release).map(({ kind }) => `refused for a ${kind}`))]);
+const rateRefusal = (release: NextRelease) => countNew(listRefusalCases(release));
 
 /** Prefers a release that exercises a new case, and then one whose nullable fields let a later release do that. */
 function rateRelease(before: NextRelease, release: NextRelease): number {
@@ -183,7 +211,7 @@ test.each(listSeeds(releaseSuite))(
       const candidates = dice.repeat(candidateCount, candidateCount, () =>
         drawNextRelease(dice, { declaration, data }, suffix),
       );
-      const valid = candidates.filter((release) => findViolations(release).length === 0);
+      const valid = candidates.filter((release) => listRefusalCases(release).length === 0);
       const invalid = candidates.filter((release) => !valid.includes(release));
 
       const refused = chooseBest(invalid, rateRefusal);
@@ -202,9 +230,12 @@ if (usesDefaultSeeds())
       'a default in a key with a condition',
       'a default in a unique key',
       'a default in an index',
+      'a past version',
       'an erasure',
+      'refused for a changed condition',
       'refused for a key with a condition',
       'refused for a reference',
+      'refused for a served name',
       'refused for a unique key',
     ]);
   });

@@ -49,6 +49,7 @@ export interface Field {
   same?: readonly string[];
   tree?: boolean;
   values?: readonly string[];
+  enum_name?: string;
   ordered?: boolean;
   transitions?: Readonly<Record<string, readonly string[]>>;
   collation?: 'unicode_ci';
@@ -130,6 +131,7 @@ export interface Declaration {
 export const usualRowCount = 12;
 export const readAllPermission = '*:read';
 export const writePermission = '*:write';
+export const historyPermission = 'history:view';
 export const toPermission = ({ name }: Space, action: 'read' | 'write'): string => `${name}:${action}`;
 /** The permissions that rules and private fields name. */
 export const rulePermissions = ['rows:red', 'rows:green', 'rows:blue'];
@@ -198,7 +200,7 @@ export function declareRole({ spaces, firstRows, settings }: Declaration): Row {
   // The gateway refuses a role with a permission that nothing names.
   const named = rulePermissions.filter((permission) => JSON.stringify(declaredSpaces).includes(permission));
   const ofSpaces = spaces.flatMap((space) => [toPermission(space, 'read'), toPermission(space, 'write')]);
-  const permissions = [readAllPermission, writePermission, ...ofSpaces, ...named];
+  const permissions = [readAllPermission, writePermission, historyPermission, ...ofSpaces, ...named];
   const roles = permissions.map((permission) => [nameRole(permission), [permission]]);
   // Each user has the permissions of `visitors`, so the visitor gets the others from a setting (project.ts).
   const access = { visitors: ['visits:read'], users: ['visits:read'], roles: Object.fromEntries(roles) };

@@ -86,6 +86,50 @@ const addKey: Change = ({ dice, space }) => {
   return undefined;
 };
 
+/** The new field is null in all rows, so they match the condition only after a write, a default, or a change of its comparison. */
+const addKeyWithNewCondition: Change = ({ dice, space, suffix }) => {
+  if ((space.conditionalKeys ?? []).some(({ fields }) => fields.join() === 'amount')) return undefined;
+  const kind = { ...fieldKinds.word, examples: ['Ab', 'AB', 'ab'] };
+  const field = { ...createField(`${addedPrefix}state_${suffix}`, kind), is_nullable: true };
+  space.fields.push(field);
+  const where = { [field.name]: dice.pick([{ eq: 'ab' }, { in: ['ab', 'b'] }]) };
+  space.conditionalKeys = [...(space.conditionalKeys ?? []), { fields: ['amount'], where }];
+  return (row) => ({ ...row, [field.name]: null });
+};
+
+const isPlainString = (field: Field) =>
+  field.type === 'string' &&
+  [field.values, field.lowercase, field.collation].every((key) => key === undefined);
+
+const ignoreCase: Change = ({ dice, space }) => {
+  const [field] = dice.someOf(listAddedFields(space).filter(isPlainString), 1, 1);
+  if (field === undefined) return undefined;
+  if (dice.chance(0.3)) {
+    field.collation = 'unicode_ci';
+    return undefined;
+  }
+  field.lowercase = true;
+  return (row) => {
+    const value = row[field.name] ?? null;
+    return { ...row, [field.name]: value === null ? null : toText(value).toLowerCase() };
+  };
+};
+
+/** The usual names of these enums are those of generated types, such as `ItemGroup`. */
+const collidingNames = ['group', 'group_order', 'history', 'version'];
+
+export const takesServedName = (field: Field): boolean =>
+  collidingNames.includes(field.name) && field.enum_name === undefined;
+
+const addCollidingEnum: Change = ({ dice, space, suffix }) => {
+  const name = dice.oneOf(collidingNames);
+  if (space.fields.some((field) => field.name === name)) return undefined;
+  const field: Field = { ...createField(name, fieldKinds.stage), is_nullable: true };
+  if (dice.chance(0.5)) field.enum_name = `Named${space.name.replaceAll('_', '')}${suffix}`;
+  space.fields.push(field);
+  return (row) => ({ ...row, [name]: null });
+};
+
 const dropIndex: Change = ({ dice, space }) => {
   const [dropped] = dice.someOf(space.indexes ?? [], 1, 1);
   if (dropped !== undefined) space.indexes = (space.indexes ?? []).filter((names) => names !== dropped);
@@ -150,6 +194,7 @@ const changes: readonly (readonly [Change, number])[] = [
   [replaceNulls, 0.45],
   [changeType, 0.3],
   [addCollation, 0.2],
+  [ignoreCase, 0.4],
   [dropIndex, 0.1],
   [addFields, 0.15],
   [addNullableField, 0.7],
@@ -157,7 +202,9 @@ const changes: readonly (readonly [Change, number])[] = [
   [addReferenceWithDefault, 0.15],
   [addIndexWithNulls, 0.4],
   [addKey, 0.5],
+  [addKeyWithNewCondition, 0.3],
   [addIndexes, 0.1],
+  [addCollidingEnum, 0.15],
 ];
 
 /** `suffix` is different in each release. */

@@ -6,6 +6,7 @@ import {
   getSpace,
   isInUniqueKey,
   listUniqueKeys,
+  toMap,
   type Data,
   type Declaration,
   type Field,
@@ -46,7 +47,10 @@ export const isAdded = ({ name }: Field): boolean => name.startsWith(addedPrefix
 /** No rule, key or index over several fields names these fields. */
 export function listFreeFields(space: Space): readonly Field[] {
   const names = [...(space.indexes ?? []), ...listUniqueKeys(space).map(({ fields }) => fields)].flat();
-  return space.fields.filter((field) => isAdded(field) && !names.includes(field.name));
+  const namesInConditions = listUniqueKeys(space).flatMap(({ where }) => Object.keys(toMap(where)));
+  return space.fields.filter(
+    (field) => isAdded(field) && ![...names, ...namesInConditions].includes(field.name),
+  );
 }
 
 const listIndexableFields = ({ fields, key }: Space): readonly Field[] =>

@@ -18,6 +18,7 @@ import {
   declareWithoutRows,
   formatId,
   getRows,
+  historyPermission,
   nameRole,
   toList,
   toMap,
@@ -107,7 +108,11 @@ export class Project {
       ...this.declaration.users,
       ...this.declaration.partialUsers,
     ]) {
-      const caller = await gateway.as(nestClaims(claims), ...permissions.map(nameRole));
+      // No rule names the permission for the history.
+      const caller = await gateway.as(
+        nestClaims(claims),
+        ...[...permissions, historyPermission].map(nameRole),
+      );
       this.#callers.set(name, name === visitor ? callerOf(new URL(url).origin) : caller);
     }
 
