@@ -134,9 +134,9 @@ const plan = {
   spacesWithFirstRule: [],
   addedConstraints: [],
   widenings: [],
-  takenNames: [],
   grantChanges: [],
   derivedChanges: [],
+  retypedFields: [],
 };
 const timeouts = { absenceMs: 60_000, agreementMs: 60_000, replicationMs: 60_000 };
 
