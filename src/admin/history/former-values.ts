@@ -15,8 +15,8 @@ function findStringProblem(text: string, field: SpaceField): string | null {
 }
 
 /** Returns why the former values of a row cannot be restored, or null. As in an update, only changed fields count. */
-export function findFormerValueProblem({ space, wanted, last }: Reversal): string | null {
-  for (const field of listChangedFields(space, last.row, wanted)) {
+export function findFormerValueProblem({ space, current, wanted }: Reversal): string | null {
+  for (const field of listChangedFields(space, current, wanted)) {
     const value = readLoggedValue(wanted, field);
     const problem = typeof value === 'string' ? findStringProblem(value, field) : null;
     if (problem !== null) return `its former ${field.name} no longer fits the declaration: it ${problem}`;

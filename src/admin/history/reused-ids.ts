@@ -3,7 +3,7 @@ import { Row } from '../../records/model/row.js';
 import type { SpaceField } from '../../records/model/space.js';
 import type { VisiblePastChange } from '../../records/store/changes/history.js';
 import type { Reversal, RowChanges } from './reversals.js';
-import { isSameRow, isUndo } from './selection.js';
+import { compareTransactions, isSameRow, isUndo } from './selection.js';
 
 /*
  * Keeps `employee-gateway undo` from attaching a row (the child) to the wrong referenced row (the parent). For example, customer 7 and
@@ -101,8 +101,7 @@ function findIdOwner({ space, changes }: RowLog, before: VisiblePastChange | und
   let owner = oldestFirst[0]?.kind === 'ADDED' ? null : 0;
 
   for (const [index, change] of oldestFirst.entries()) {
-    // The ids of transactions sort by time.
-    if (before !== undefined && change.transaction >= before.transaction) break;
+    if (before !== undefined && compareTransactions(change.transaction, before.transaction) >= 0) break;
     if (change.kind === 'REMOVED') {
       removedRows.push({ row: change.previous, owner });
       owner = null;

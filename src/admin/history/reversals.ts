@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { getRowClass, Row } from '../../records/model/row.js';
 import { listSpaceUniqueKeys, type Space, type SpaceField } from '../../records/model/space.js';
 import type { VisiblePastChange } from '../../records/store/changes/history.js';
-import { isSameRow, isUndo, readLoggedValue } from './selection.js';
+import { isSameRow, readLoggedValue } from './selection.js';
 
 /*
  * Works out the undo of one row, field by field, so that a later change of another field is kept. A logged change has the row before
@@ -19,64 +19,36 @@ export interface RowChanges {
 /** For each field that a selected transaction has changed, the changes that are still in effect, the newest first. */
 export type FieldHistories = ReadonlyMap<SpaceField, readonly VisiblePastChange[]>;
 
-/** The undo of one row: it goes from its current values, `last.row`, to `wanted`. */
-export interface Reversal {
-  readonly space: Space;
+/** A row without its undone changes, in terms of the log, from which the leader takes the values. */
+export interface FormerVersion {
   /** The oldest change that is undone. */
   readonly first: VisiblePastChange;
-  /** The newest change of the row. */
-  readonly last: VisiblePastChange;
-  /** Null if the undo removes the row. */
-  readonly wanted: Row | null;
   /** For each field that gets a former value, the change whose `previous` has that value. */
   readonly sources: ReadonlyMap<SpaceField, VisiblePastChange>;
+}
+
+/** The undo of one row: it goes from `current` to `wanted`. */
+export interface Reversal extends FormerVersion {
+  readonly space: Space;
+  /** The newest change of the row when the undo was planned. */
+  readonly last: VisiblePastChange;
+  /** What an earlier commit of this undo has written. Null if the row is still `last.row`. */
+  readonly applied: FormerVersion | null;
+  /** Null if the row does not exist. */
+  readonly current: Row | null;
+  /** Null if the undo removes the row. */
+  readonly wanted: Row | null;
   /** The newest undone change of a unique key. If that has ended a swap, its `previous` has the interim value of the swap. */
   readonly lastOfKey: VisiblePastChange;
 }
 
-function haveSameValue(field: SpaceField, a: Row | null, b: Row | null): boolean {
+export function haveSameValue(field: SpaceField, a: Row | null, b: Row | null): boolean {
   if (a === null || b === null) return a === b;
   return isDeepStrictEqual(readLoggedValue(a, field), readLoggedValue(b, field));
 }
 
-const changesField = ({ previous, row }: VisiblePastChange, field: SpaceField): boolean =>
+export const changesField = ({ previous, row }: VisiblePastChange, field: SpaceField): boolean =>
   !haveSameValue(field, previous, row);
-
-/** An earlier undo and the changes that it has taken back cancel out, and are left out. */
-function listChangesInEffect(
-  field: SpaceField,
-  changes: readonly VisiblePastChange[],
-  isSelected: (change: VisiblePastChange) => boolean,
-): readonly VisiblePastChange[] {
-  const inEffect: VisiblePastChange[] = [];
-  let laterUndo: VisiblePastChange | null = null;
-  for (const change of changes) {
-    if (!changesField(change, field)) continue;
-    // An undo has taken back all changes since the one that had written its value.
-    if (laterUndo !== null && !haveSameValue(field, change.row, laterUndo.row)) continue;
-
-    laterUndo = isUndo(change) && !isSelected(change) ? change : null;
-    if (laterUndo === null) inEffect.push(change);
-  }
-  return inEffect.slice(0, inEffect.findLastIndex(isSelected) + 1);
-}
-
-/** Each history ends with a change of `transactions`. A row that they have added, and that is gone again, has no history. */
-export function listFieldHistories(
-  { space, changes }: RowChanges,
-  transactions: ReadonlySet<string>,
-): FieldHistories {
-  const isSelected = (change: VisiblePastChange) => transactions.has(change.transaction);
-  const histories = new Map<SpaceField, readonly VisiblePastChange[]>();
-  const oldest = changes.findLast(isSelected);
-  if (oldest === undefined || (oldest.previous === null && changes[0]?.row === null)) return histories;
-
-  for (const field of space.fields.filter(({ isSetOnUpdate }) => !isSetOnUpdate)) {
-    const history = listChangesInEffect(field, changes, isSelected);
-    if (history.length > 0) histories.set(field, history);
-  }
-  return histories;
-}
 
 /** True if each field already has the value from before its selected changes, by whatever changes. */
 export const hasFormerValues = ({ changes }: RowChanges, histories: FieldHistories): boolean =>
@@ -84,31 +56,40 @@ export const hasFormerValues = ({ changes }: RowChanges, histories: FieldHistori
     haveSameValue(field, changes[0]?.row ?? null, history.at(-1)?.previous ?? null),
   );
 
-/** The `undone` changes must be the newest of their fields. Returns null if the row stays as it is. */
+/** For each change of a row that is undone, the newest first: the fields in which it is still in effect. */
+export type UndoneChanges = ReadonlyMap<VisiblePastChange, readonly SpaceField[]>;
+
+/**
+ * The `undone` changes must be the newest of their fields, apart from those that `earlier` and its predecessors have taken back. Returns
+ * null if the row stays as it is.
+ */
 export function buildReversal(
   { space, changes }: RowChanges,
-  histories: FieldHistories,
-  undone: ReadonlySet<VisiblePastChange>,
+  undone: UndoneChanges,
+  earlier: Reversal | undefined,
 ): Reversal | null {
-  const undoneChanges = changes.filter((change) => undone.has(change));
+  const undoneChanges = [...undone.keys()];
   const [last] = changes;
   const first = undoneChanges.at(-1);
   if (last === undefined || first === undefined) return null;
 
-  const sources = new Map<SpaceField, VisiblePastChange>();
-  for (const [field, history] of histories) {
-    const source = history.findLast((change) => undone.has(change));
-    if (source !== undefined && !haveSameValue(field, source.previous, last.row)) sources.set(field, source);
+  const oldestChanges = new Map<SpaceField, VisiblePastChange>();
+  for (const [change, fields] of undone) for (const field of fields) oldestChanges.set(field, change);
+  const current = earlier === undefined ? last.row : earlier.wanted;
+  const sources = new Map(earlier?.sources);
+  for (const [field, source] of oldestChanges) {
+    if (!haveSameValue(field, source.previous, current)) sources.set(field, source);
   }
   const wanted = first.previous && mergeValues(space, last.row ?? first.previous, sources);
-  if (isSameRow(space, wanted, last.row)) return null;
+  if (isSameRow(space, wanted, current)) return null;
 
   const keyFields = [
     ...listSpaceUniqueKeys(space).flat(),
     ...space.conditionalKeys.flatMap(({ fields, comparedFields }) => [...fields, ...comparedFields]),
   ];
   const lastOfKey = undoneChanges.find((change) => keyFields.some((field) => changesField(change, field)));
-  return { space, first, last, wanted, sources, lastOfKey: lastOfKey ?? first };
+  const applied = earlier === undefined ? null : { first: earlier.first, sources: earlier.sources };
+  return { space, first, last, applied, current, wanted, sources, lastOfKey: lastOfKey ?? first };
 }
 
 function mergeValues(space: Space, base: Row, sources: Reversal['sources']): Row {

@@ -82,3 +82,12 @@ export function listReferencedRows({ fields }: Space, row: Row | null): readonly
 
 /** True if the command `undo` has made the change. */
 export const isUndo = ({ author }: VisiblePastChange): boolean => author?.operation === 'undo';
+
+/** Orders the ids of transactions by time, the oldest first. An id is a time and a number, and a number with more digits is larger. */
+export function compareTransactions(a: string, b: string): number {
+  if (a === b) return 0;
+  const timeLength = a.indexOf('-');
+  const haveSameTime = timeLength > 0 && b.startsWith(a.slice(0, timeLength + 1));
+  if (haveSameTime && a.length !== b.length) return a.length - b.length;
+  return a < b ? -1 : 1;
+}

@@ -34,12 +34,12 @@ export function findSwaps(reversals: readonly Reversal[]): readonly (readonly Re
 function createValueLister(): (reversal: Reversal) => readonly string[] {
   // With a collation, only the strings of the same builder can be compared.
   const buildersBySpace = new Map<Space, readonly ReturnType<typeof createRowKeyBuilder>[]>();
-  return ({ space, wanted, last }) => {
+  return ({ space, current, wanted, last }) => {
     const builders = buildersBySpace.getOrInsertComputed(space, () => [
       ...listSpaceUniqueKeys(space).map(createRowKeyBuilder),
       ...space.conditionalKeys.map(createConditionalKeyBuilder),
     ]);
-    const rows = [last.row, wanted].filter((row) => row !== null);
+    const rows = [current, wanted].filter((row) => row !== null);
     const versions = rows.map((row) => space.fields.map((field) => readValidValue(row, field) ?? null));
     return builders.flatMap((buildKey, index) => {
       const values = versions.map(buildKey).filter((value) => value !== null);

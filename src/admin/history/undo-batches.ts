@@ -1,3 +1,4 @@
+import { OperatorError } from '../../base/errors.js';
 import type { FileJob } from '../../import-export/file-job.js';
 import { readRowId, Row } from '../../records/model/row.js';
 import { outdatedFindingsCode } from '../../records/protocol/announcements.js';
@@ -9,7 +10,7 @@ import type { ObservedShards } from '../../shards/observed-shards.js';
 import { getFirstShard } from '../../shards/shards.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { UndoRejection } from '../steps/step-results.js';
-import type { Reversal } from './reversals.js';
+import type { FormerVersion, Reversal } from './reversals.js';
 import { backupAdvice } from './undo-plan.js';
 
 /* Sends the reversals of `employee-gateway undo` to the leaders. Each batch is one transaction. */
@@ -40,17 +41,20 @@ export function fitsOneBatch(reversals: readonly Reversal[]): boolean {
   return hasOneShard && reversals.length <= maxBatchRows && countBytes(reversals) <= maxBatchBytes;
 }
 
+export const isWithinPreferredSize = ({ rows, bytes }: { rows: number; bytes: number }): boolean =>
+  rows <= preferredBatchRows && bytes <= maxBatchBytes;
+
 /** Yields the groups of each batch. Each group must fit one batch. */
-export function* packGroups(
-  groups: readonly (readonly Reversal[])[],
-): Iterable<readonly (readonly Reversal[])[]> {
-  for (const shardName of new Set(groups.map(([first]) => first?.last.shard))) {
-    let packed: (readonly Reversal[])[] = [];
+export function* packGroups<Group extends { readonly reversals: readonly Reversal[] }>(
+  groups: readonly Group[],
+): Iterable<readonly Group[]> {
+  for (const groupsOfShard of Map.groupBy(groups, ({ reversals }) => reversals[0]?.last.shard).values()) {
+    let packed: Group[] = [];
     let size = { rows: 0, bytes: 0 };
-    for (const group of groups.filter(([first]) => first?.last.shard === shardName)) {
-      const groupSize = { rows: group.length, bytes: countBytes(group) };
+    for (const group of groupsOfShard) {
+      const groupSize = { rows: group.reversals.length, bytes: countBytes(group.reversals) };
       size = { rows: size.rows + groupSize.rows, bytes: size.bytes + groupSize.bytes };
-      if (packed.length > 0 && (size.rows > preferredBatchRows || size.bytes > maxBatchBytes)) {
+      if (packed.length > 0 && !isWithinPreferredSize(size)) {
         yield packed;
         packed = [];
         size = groupSize;
@@ -98,6 +102,7 @@ export async function sendBatch(
   cluster: ClusterAccess,
   options: BatchOptions = {},
 ): Promise<Rejections> {
+  if (batch.length === 0) return new Map();
   const { nodes, source, announcer } = cluster;
   const { clock } = source.context;
   const startedAt = clock.now();
@@ -121,7 +126,7 @@ async function tryBatch(
   const { nodes, source } = cluster;
   const shard = findShard(batch, nodes.shards);
   const { findings, announcement } = await readBatchFindings(batch, cluster, { isTrial });
-  const { result } = await nodes.runOnLeader(shard, 'undo.apply', {
+  const { result, isRepeated } = await nodes.runOnLeader(shard, 'undo.apply', {
     hash: source.space.declarationHash,
     rows: batch.map((reversal, index) => encodeReversal(reversal, findings[index])),
     groups: groups.flatMap((group, number) => group.map(() => number)),
@@ -129,6 +134,11 @@ async function tryBatch(
     is_trial: isTrial,
     skips_tasks: source.parameters.has('skip-tasks'),
   });
+  // The first call can have been committed. Only the log then tells which of the transactions are still in effect.
+  if (isRepeated && !isTrial && result.some((rejection) => rejection?.code === 'CHANGED'))
+    throw new OperatorError('The undo was interrupted, and its rows have changed meanwhile', [
+      'repeat the command',
+    ]);
   return new Map(
     batch.flatMap((reversal, index) => {
       const rejection = result[index];
@@ -158,7 +168,11 @@ async function readBatchFindings(
   return readFindings(batch.map(toEquivalentWrite), scope);
 }
 
-export function encodeReversal({ space, first, last, sources, lastOfKey }: Reversal, finding?: StepFinding) {
+const encodeSources = ({ sources }: FormerVersion) =>
+  Object.fromEntries(Array.from(sources, ([{ name }, { number }]) => [name, number]));
+
+export function encodeReversal(reversal: Reversal, finding?: StepFinding) {
+  const { space, first, last, sources, lastOfKey, applied } = reversal;
   // Each shard numbers the changes in its own log. If the row has moved since a change, that number means nothing to this leader.
   const hasMoved = [first, lastOfKey, ...sources.values()].some(({ shard }) => shard !== last.shard);
   return {
@@ -166,7 +180,8 @@ export function encodeReversal({ space, first, last, sources, lastOfKey }: Rever
     first: hasMoved ? null : first.number,
     last: last.number,
     last_of_key: lastOfKey.number,
-    sources: Object.fromEntries(Array.from(sources, ([{ name }, { number }]) => [name, number])),
+    sources: encodeSources(reversal),
+    applied: applied === null ? undefined : { first: applied.first.number, sources: encodeSources(applied) },
     finding,
   };
 }
@@ -175,9 +190,9 @@ export const findShard = (batch: readonly Reversal[], shards: ObservedShards) =>
   shards.all.find(({ name }) => name === batch[0]?.last.shard) ?? getFirstShard(shards);
 
 /** Returns a write with the same keys and references as a reversal. The write is only passed to `readFindings`, and never applied. */
-function toEquivalentWrite({ space, last: { row }, wanted }: Reversal): WriteStep {
+function toEquivalentWrite({ space, current, wanted }: Reversal): WriteStep {
   if (wanted === null)
-    return { kind: 'remove', space, path: '', id: row && readRowId(space, row), expected: {} };
+    return { kind: 'remove', space, path: '', id: current && readRowId(space, current), expected: {} };
 
   // Otherwise the reversal writes the values of `wanted`, which is checked like adding that row.
   const values = space.fields.map((field) => {

@@ -1,12 +1,15 @@
+import type { SpaceField } from '../../records/model/space.js';
 import type { VisiblePastChange } from '../../records/store/changes/history.js';
+import { listFieldHistories } from './field-histories.js';
 import {
   buildReversal,
   hasFormerValues,
-  listFieldHistories,
   type FieldHistories,
   type Reversal,
   type RowChanges,
+  type UndoneChanges,
 } from './reversals.js';
+import { compareTransactions } from './selection.js';
 
 /*
  * Decides which of the selected changes `employee-gateway undo` takes back. A "unit" is undone whole or not at all: a transaction, or with
@@ -28,18 +31,27 @@ interface ScopeOptions {
 interface SelectedRow {
   readonly row: RowChanges;
   readonly histories: FieldHistories;
-  /** The unit of each selected change that is in effect. */
-  readonly units: Map<VisiblePastChange, Unit>;
+  /** The selected changes that are in effect, the newest first. */
+  readonly changes: Map<VisiblePastChange, SelectedChange>;
   later?: VisiblePastChange | undefined;
-  /** Undefined until it is built, and after one of the units is excluded. */
+  /** Undefined until it is built, and after one of the units has changed its state. */
   reversal?: Reversal | null | undefined;
+  /** The last reversal that this run has applied to the row. */
+  applied?: Reversal | undefined;
+}
+
+interface SelectedChange {
+  readonly unit: Unit;
+  /** The fields in which the change is in effect. */
+  readonly fields: readonly SpaceField[];
 }
 
 interface Unit {
-  readonly rows: Set<SelectedRow>;
+  /** The changes of each row, the newest first. */
+  readonly rows: Map<SelectedRow, VisiblePastChange[]>;
   /** The units that can be undone only together with this one. */
   readonly older: Unit[];
-  isExcluded: boolean;
+  state: 'pending' | 'excluded' | 'undone';
 }
 
 export class UndoScope {
@@ -53,71 +65,54 @@ export class UndoScope {
   constructor(rows: readonly RowChanges[], { transactions, isPartial }: ScopeOptions) {
     this.isPartial = isPartial;
     const overtakenUnits: Unit[] = [];
-    for (const row of rows) {
-      const histories = listFieldHistories(row, transactions);
-      if (histories.size === 0) continue;
-      const selected: SelectedRow = { row, histories, units: new Map() };
+    for (const [row, histories] of listFieldHistories(rows, transactions)) {
+      const selected: SelectedRow = { row, histories, changes: new Map() };
       this.#rows.set(row.changes[0], selected);
-      for (const history of histories.values())
-        overtakenUnits.push(...this.#linkUnits(selected, history, transactions));
+      this.#addChanges(selected, transactions);
+      for (const history of histories.values()) {
+        for (const unit of linkUnits(selected, history)) overtakenUnits.push(unit);
+      }
     }
     this.#excludeUnits(overtakenUnits);
   }
 
-  /** Notes that each selected change of a field needs the next one. Returns the units whose next change is not selected. */
-  #linkUnits(
-    selected: SelectedRow,
-    history: readonly VisiblePastChange[],
-    transactions: ReadonlySet<string>,
-  ): readonly Unit[] {
-    const overtakenUnits: Unit[] = [];
-    for (const [index, change] of history.entries()) {
-      if (!transactions.has(change.transaction)) continue;
-      const unit = this.#findOrAddUnit(selected, change);
-      const next = history[index - 1];
-      if (next === undefined) continue;
-
-      const nextUnit = selected.units.get(next);
-      if (nextUnit !== undefined) {
-        nextUnit.older.push(unit);
-      } else {
-        selected.later ??= next;
-        overtakenUnits.push(unit);
-      }
+  #addChanges(selected: SelectedRow, transactions: ReadonlySet<string>): void {
+    const fieldsByChange = new Map<VisiblePastChange, SpaceField[]>();
+    for (const [field, history] of selected.histories) {
+      for (const change of history) fieldsByChange.getOrInsertComputed(change, () => []).push(field);
     }
-    return overtakenUnits;
-  }
 
-  #findOrAddUnit(selected: SelectedRow, change: VisiblePastChange): Unit {
-    const { space, id } = selected.row;
-    const name = this.isPartial ? `${change.transaction} ${space.name} ${id}` : change.transaction;
-    const unit = this.#units.getOrInsertComputed(name, () => ({
-      rows: new Set(),
-      older: [],
-      isExcluded: false,
-    }));
-    unit.rows.add(selected);
-    selected.units.set(change, unit);
-    return unit;
+    const { space, id, changes } = selected.row;
+    for (const change of changes) {
+      const fields = fieldsByChange.get(change);
+      if (fields === undefined || !transactions.has(change.transaction)) continue;
+      const name = this.isPartial ? `${change.transaction} ${space.name} ${id}` : change.transaction;
+      const unit = this.#units.getOrInsertComputed(name, () => ({
+        rows: new Map(),
+        older: [],
+        state: 'pending',
+      }));
+      unit.rows.getOrInsertComputed(selected, () => []).push(change);
+      selected.changes.set(change, { unit, fields });
+    }
   }
 
   #excludeUnits(units: Iterable<Unit>): void {
     const reached = new Set(units);
     // The loop also visits the units that it adds.
     for (const unit of reached) {
-      if (unit.isExcluded) continue;
-      unit.isExcluded = true;
-      for (const selected of unit.rows) selected.reversal = undefined;
+      if (unit.state !== 'pending') continue;
+      endUnit(unit, 'excluded');
       for (const older of unit.older) reached.add(older);
     }
   }
 
-  /** Leaves the row of a reversal as it is, with all units that have changed it. */
+  /** Leaves the row of a reversal as it is, with all pending units that have changed it. */
   exclude({ last }: Reversal): void {
     const selected = this.#rows.get(last);
     if (selected === undefined) return;
     this.#refusedRows.add(selected);
-    this.#excludeUnits(selected.units.values());
+    this.#excludeUnits(selected.changes.values().map(({ unit }) => unit));
   }
 
   /** Has no effect with `--partial`. */
@@ -127,25 +122,49 @@ export class UndoScope {
   }
 
   isExcluded(transaction: string): boolean {
-    return this.#units.get(transaction)?.isExcluded === true;
+    return this.#units.get(transaction)?.state === 'excluded';
   }
 
-  /** Lists the newest transaction first. A reversal stays the same object until one of its units is excluded. */
+  /** Lists what is left to do, the newest transaction first. A reversal stays the same object while its units stay pending. */
   listReversals(): readonly Reversal[] {
     const reversals: Reversal[] = [];
     for (const selected of this.#rows.values()) {
       if (selected.reversal === undefined)
-        selected.reversal = buildReversal(selected.row, selected.histories, listUndoneChanges(selected));
+        selected.reversal = buildReversal(selected.row, listPendingChanges(selected), selected.applied);
       if (selected.reversal !== null) reversals.push(selected.reversal);
     }
-    return reversals.toSorted(compareNewestFirst);
+    return reversals.toSorted((a, b) => compareTransactions(b.first.transaction, a.first.transaction));
   }
 
-  /** Lists sets of transactions that must be undone together, because they have changed the same row. */
-  listLinkedTransactions(): readonly (readonly string[])[] {
-    return Array.from(this.#rows.values(), (selected) =>
-      Array.from(listUndoneChanges(selected), ({ transaction }) => transaction),
+  /** Like `listReversals`, for only some pending transactions. They must be the newest on their rows, and begin with the newest. */
+  listReversalsOf(transactions: readonly string[]): readonly Reversal[] {
+    const undoneByRow = new Map<SelectedRow, Map<VisiblePastChange, readonly SpaceField[]>>();
+    for (const transaction of transactions) {
+      for (const [selected, changes] of this.#units.get(transaction)?.rows ?? []) {
+        const undone = undoneByRow.getOrInsertComputed(selected, () => new Map());
+        for (const change of changes) undone.set(change, selected.changes.get(change)?.fields ?? []);
+      }
+    }
+    return [...undoneByRow].flatMap(
+      ([{ row, applied }, undone]) => buildReversal(row, undone, applied) ?? [],
     );
+  }
+
+  /** Notes that `reversals` have taken back these transactions. */
+  noteUndone(transactions: readonly string[], reversals: readonly Reversal[]): void {
+    for (const transaction of transactions) {
+      const unit = this.#units.get(transaction);
+      if (unit !== undefined) endUnit(unit, 'undone');
+    }
+    for (const reversal of reversals) {
+      const selected = this.#rows.get(reversal.last);
+      if (selected !== undefined) selected.applied = reversal;
+    }
+  }
+
+  /** Lists the pending changes of each row, the newest first. */
+  listPendingChanges(): readonly (readonly VisiblePastChange[])[] {
+    return Array.from(this.#rows.values(), (selected) => [...listPendingChanges(selected).keys()]);
   }
 
   listOvertakenRows(): readonly OvertakenRow[] {
@@ -169,19 +188,40 @@ export class UndoScope {
   /** A unit whose rows all have their former values again needs no undo. */
   #listRemainingRows(): readonly SelectedRow[] {
     const remaining = new Set<SelectedRow>();
-    for (const { rows, isExcluded } of this.#units.values()) {
-      if (!isExcluded || [...rows].every(({ row, histories }) => hasFormerValues(row, histories))) continue;
-      for (const selected of rows) remaining.add(selected);
+    for (const { rows, state } of this.#units.values()) {
+      if (state !== 'excluded' || rows.keys().every(({ row, histories }) => hasFormerValues(row, histories)))
+        continue;
+      for (const selected of rows.keys()) remaining.add(selected);
     }
     return [...remaining];
   }
 }
 
-const listUndoneChanges = ({ units }: SelectedRow): ReadonlySet<VisiblePastChange> =>
-  new Set([...units].flatMap(([change, { isExcluded }]) => (isExcluded ? [] : change)));
+/** Notes that each selected change of a field needs the next one. Returns the units whose next change is not selected. */
+function linkUnits(selected: SelectedRow, history: readonly VisiblePastChange[]): readonly Unit[] {
+  const overtakenUnits: Unit[] = [];
+  for (const [index, change] of history.entries()) {
+    const unit = selected.changes.get(change)?.unit;
+    const next = history[index - 1];
+    if (unit === undefined || next === undefined) continue;
 
-/** Orders by the id of the transaction, which begins with its time. The rows of one transaction thus stay together. */
-function compareNewestFirst(a: Reversal, b: Reversal): number {
-  if (a.first.transaction === b.first.transaction) return 0;
-  return a.first.transaction > b.first.transaction ? -1 : 1;
+    const nextUnit = selected.changes.get(next)?.unit;
+    if (nextUnit !== undefined) {
+      nextUnit.older.push(unit);
+    } else {
+      selected.later ??= next;
+      overtakenUnits.push(unit);
+    }
+  }
+  return overtakenUnits;
+}
+
+function endUnit(unit: Unit, state: 'excluded' | 'undone'): void {
+  unit.state = state;
+  for (const selected of unit.rows.keys()) selected.reversal = undefined;
+}
+
+function listPendingChanges({ changes }: SelectedRow): UndoneChanges {
+  const pending = changes.entries().filter(([, { unit }]) => unit.state === 'pending');
+  return new Map(pending.map(([change, { fields }]) => [change, fields]));
 }

@@ -7,7 +7,7 @@ import type { Reversal } from './reversals.js';
 import { sendBatch, splitIntoBatches, type ClusterAccess, type Rejections } from './undo-batches.js';
 
 /*
- * Checks a group of reversals that is too large for one transaction, before any of it is applied. The leader tries each batch, and rolls
+ * Checks the reversals of a transaction that is too large for one commit, before any of it is applied. The leader tries each batch, and rolls
  * it back. It then misses the effects of the other batches, so a rejection that these explain does not count.
  */
 
@@ -16,7 +16,7 @@ function readReference(row: Row | null, field: SpaceField): string | null {
   return id === null ? null : formatId(id);
 }
 
-/** What a group does as a whole. */
+/** What the reversals do as a whole. */
 class GroupEffects {
   /** By `SPACE ID`. */
   readonly #reversals = new Map<string, Reversal>();
@@ -25,10 +25,10 @@ class GroupEffects {
 
   constructor(group: readonly Reversal[]) {
     for (const reversal of group) {
-      const { space, last, wanted } = reversal;
+      const { space, last, current, wanted } = reversal;
       this.#reversals.set(`${space.name} ${last.id}`, reversal);
       for (const field of space.fields.filter(({ references }) => references !== null)) {
-        const id = readReference(last.row, field);
+        const id = readReference(current, field);
         if (id === null || id === readReference(wanted, field)) continue;
         const target = `${field.references} ${id}`;
         this.#releasedCounts.set(target, (this.#releasedCounts.get(target) ?? 0) + 1);
@@ -51,8 +51,11 @@ class GroupEffects {
     return target?.wanted != null;
   }
 
-  async #releasesAllReferrers({ space, last }: Reversal, { source }: ClusterAccess): Promise<boolean> {
-    const id = last.row && Row.idPart(last.row, space.key[0]);
+  async #releasesAllReferrers(
+    { space, last, current }: Reversal,
+    { source }: ClusterAccess,
+  ): Promise<boolean> {
+    const id = current && Row.idPart(current, space.key[0]);
     const store = await source.beginBatch();
     let referrerCount = 0;
     for (const { space: name, field } of space.referrers) {
@@ -67,7 +70,10 @@ class GroupEffects {
 }
 
 /** Resolves to the reversals that the leaders would refuse. Changes nothing. */
-export async function tryLargeGroup(group: readonly Reversal[], cluster: ClusterAccess): Promise<Rejections> {
+export async function tryLargeTransaction(
+  group: readonly Reversal[],
+  cluster: ClusterAccess,
+): Promise<Rejections> {
   const effects = new GroupEffects(group);
   const refused = new Map<Reversal, UndoRejection>();
   for (const batch of splitIntoBatches(group)) {

@@ -60,6 +60,9 @@ interface UndoRequest {
     readonly last_of_key: number;
     /** For each field that gets a former value, the number of the change that has replaced that value. */
     readonly sources: Readonly<Record<string, number>>;
+    /** `first` and `sources` of an earlier commit of the same undo, which has written this row. */
+    readonly applied:
+      { readonly first: number; readonly sources: Readonly<Record<string, number>> } | undefined;
     /** What other shards know about the keys and references of the row. Undefined without sharding. */
     readonly finding: StepFinding | undefined;
   }[];

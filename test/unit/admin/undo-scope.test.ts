@@ -106,10 +106,20 @@ test('the rest of a transaction is undone after an interrupted undo', () => {
   expect(listResults(planUndoOfAnn(['A ann B undo A', 'A ann B']), 2)).toEqual([null, 'A']);
 });
 
+test('an earlier undo has also taken back the changes that needed no write', () => {
+  const scope = planUndoOfAnn([
+    'A ann B undo A',
+    'A ann B ann2 A bob C',
+    'A ann2 B ann3 A',
+    'A ann3 B undo A',
+  ]);
+  expect([scope.listReversals(), scope.countRemainingRows()]).toEqual([[], 0]);
+});
+
 test('transactions with a common row are one group, even if that row needs no write', () => {
   const scope = planUndoOfAnn(['A ann B', 'A ann B ann2 A', 'A ann2 B', 'A ann3 B']);
-  const groups = groupReversals(scope.listReversals(), scope.listLinkedTransactions());
-  expect(groups.map((group) => group.map(({ last }) => last.id))).toEqual([['3'], ['2', '0']]);
+  const groups = groupReversals(scope.listReversals(), scope.listPendingChanges());
+  expect(groups.map(({ reversals }) => reversals.map(({ last }) => last.id))).toEqual([['3'], ['2', '0']]);
 });
 
 test.each([

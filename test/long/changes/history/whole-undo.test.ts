@@ -157,3 +157,104 @@ test('a large transaction that has added rows stays whole while another row refe
   expect(await command(line)).toMatchObject({ code: 0 });
   expect([await readAccounts(11), await countEntries()]).toEqual([[0], 0]);
 });
+
+/** Lua: makes 1,100 transfers, each in a transaction of its own, from each account to the next. */
+const transferAlongChain = `local first, subject, amounts = ...
+  local recorder = require('records.changes.recorder')
+  for index = 1, 1100 do
+    local amount = amounts[1 + index % #amounts]
+    local transaction = recorder.begin({subject, 'transfer'})
+    box.space.accounts:update(first + index - 1, {{'-', 'balance', amount}})
+    box.space.accounts:update(first + index, {{'+', 'balance', amount}})
+    recorder.commit(transaction)
+  end`;
+
+/** Lua: notes the sum after each call of the undo. Before the second call that writes, a client makes a transfer, or the call fails. */
+const watchUndo = `local first, disturbance = ...
+  local undo = require('records.operator.undo')
+  rawset(_G, 'plain_apply', rawget(_G, 'plain_apply') or undo.apply)
+  rawset(_G, 'sums', {})
+  function undo.apply(request)
+    if #sums == 1 and not request.is_trial and disturbance ~= nil then
+      local account = disturbance
+      disturbance = nil
+      assert(account > 0, 'Interrupted')
+      box.atomic(function()
+        box.space.accounts:update(first + account, {{'-', 'balance', 7}})
+        box.space.accounts:update(first + 1100, {{'+', 'balance', 7}})
+      end)
+    end
+    local result = plain_apply(request)
+    if not request.is_trial then
+      local accounts = box.space.accounts:pairs(first, {iterator = 'GE'}):take(1101)
+      table.insert(sums, accounts:map(function(account) return account.balance end):sum())
+    end
+    return result
+  end`;
+
+async function prepareChain(first: number, subject: string, disturbance: number): Promise<void> {
+  await insertRows(cluster(), { space: 'accounts', first, last: first + 1_100, row: `{id, 'N' .. id, 100}` });
+  await cluster().evaluate('only', transferAlongChain, first, subject, [1, 2, 3]);
+  await cluster().evaluate('only', watchUndo, first, disturbance);
+}
+const readSums = async () => new Set(Object.values(await lua('return sums')));
+const countChanged = (first: number) =>
+  lua(`return box.space.accounts:pairs(${first}, {iterator = 'GE'}):take(1101)
+    :grep(function(account) return account.balance ~= 100 end):length()`);
+
+test('a chain of transfers is split only between transfers, also if a client makes one more', async () => {
+  await prepareChain(100_000, 'hal', 50);
+  expect(await undo('hal')).toEqual({
+    code: 1,
+    output: expect.stringContaining('accounts 100050 stays: it has just been changed'),
+  });
+  expect(await readSums()).toEqual(new Set([110_100]));
+  // The 51 oldest transfers stay, and so does that of the client.
+  expect(await countChanged(100_000)).toBe(53);
+});
+
+test('a chain of transfers resumes after an interruption', async () => {
+  await prepareChain(200_000, 'ida', 0);
+  expect((await undo('ida')).code).not.toBe(0);
+  expect(await undo('ida')).toMatchObject({ code: 0 });
+  expect([await readSums(), await countChanged(200_000)]).toEqual([new Set([110_100]), 0]);
+});
+
+test('a transfer stays if the payee spends exactly its amount between the plan and the write', async () => {
+  await transfer('jon', 12, 13);
+  await lua(`local undo = require('records.operator.undo')
+    local apply = undo.apply
+    function undo.apply(...)
+      undo.apply = apply
+      box.space.accounts:update(13, {{'-', 'balance', 50}})
+      return apply(...)
+    end`);
+  expect(await undo('jon')).toMatchObject({ code: 1 });
+  expect(await readAccounts(12)).toEqual([[12, 'N12', 50]]);
+});
+
+test('rows that are added, changed and removed along a chain get their first values again', async () => {
+  const listRows = () =>
+    lua(
+      `return {box.space.accounts:select(300000, {iterator = 'GE'}), box.space.entries:select(300000, {iterator = 'GE'})}`,
+    );
+  await insertRows(cluster(), {
+    space: 'accounts',
+    first: 300_000,
+    last: 301_100,
+    row: `{id, 'N' .. id, 100}`,
+  });
+  await insertRows(cluster(), { space: 'entries', first: 300_000, last: 300_000, row: `{id, id, 'first'}` });
+  const before = await listRows();
+  await lua(`local recorder = require('records.changes.recorder')
+    for id = 300001, 301100 do
+      local transaction = recorder.begin({'kim', 'move'})
+      box.space.accounts:update(id, {{'=', 'name', 'M' .. id}})
+      box.space.accounts:update(300000, {{'=', id % 700 < 350 and 'name' or 'balance', id % 700 < 350 and 'H' .. id or id}})
+      if id % 300 == 1 then box.space.entries:delete(300000) end
+      if id % 300 == 250 then box.space.entries:insert({300000, id, 'again'}) end
+      recorder.commit(transaction)
+    end`);
+  expect(await undo('kim')).toMatchObject({ code: 0 });
+  expect(await listRows()).toEqual(before);
+});

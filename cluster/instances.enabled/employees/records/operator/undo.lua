@@ -43,12 +43,15 @@ local HELD = {code = 'HELD'}
 local IN_VINYL = true
 local IN_MEMTX = false
 
----@class RequestedRow
+---@class FormerVersion A row without some of its changes.
+---@field first integer? The number in the log of the oldest of these changes. Null if another shard has that change.
+---@field sources table<string, integer>? By restored field, the change that has replaced its value. Nil: all from `first`.
+
+---@class RequestedRow: FormerVersion
 ---@field space string
----@field first integer? The number in the log of the oldest change to undo. Null if another shard has that change.
 ---@field last integer The number of the newest change of the row.
 ---@field last_of_key integer? The number of the newest undone change of a unique key.
----@field sources table<string, integer>? By restored field, the change that has replaced its value. Nil: all from `first`.
+---@field applied FormerVersion? What an earlier commit of the same undo has made of the row.
 ---@field finding table? With sharding: what the command has read on other shards about the keys and references of the row.
 
 ---@class UndoItem The state of the undo of one row.
@@ -58,11 +61,12 @@ local IN_MEMTX = false
 ---@field expected table? The row that must be stored now. Nil if it must be absent.
 ---@field fields table<integer, true>? The numbers of the fields that an update restores. The other fields can change meanwhile.
 ---@field interim table? The row before the newest undone change of a unique key.
----@field first integer As in RequestedRow.
+---@field first integer As in FormerVersion.
 ---@field skips_transitions true An undo must be able to take a value back.
 ---@field clears_authors boolean? True if the row was refused with its former authors.
 ---@field known table? {field -> the referenced row, true or false}, for the references that were checked before the transaction.
 ---@field is_referenced string|false The name of a space that refers to the row to remove, if found before the transaction.
+---@field group integer|UndoItem Equal for the items that are applied whole or not at all.
 ---@field stored table? The row that the transaction has found.
 ---@field written table? The row that the transaction has written.
 ---@field rejection table? Why the row stays as it is.
@@ -72,37 +76,63 @@ local IN_MEMTX = false
 ---@field claim RowClaim
 ---@field verify fun() Raises like announcements.verify().
 
--- Returns `wanted`, `expected` and `fields` of an UndoItem, with the primary key. Nil if the log lacks one of the changes.
----@param requested RequestedRow
-local function read_versions(space, requested)
-    -- Each is {previous, row}: the row before and after a change. An addition has no `previous`, and a removal has no `row`.
-    local first = log.exact_rows(space.name, requested.first)
-    local last = log.exact_rows(space.name, requested.last)
-    if first == nil or last == nil then
+-- Returns {row, key, fields}: a row without its undone changes, its primary key, and the set of the numbers of the restored fields.
+-- `row` is nil if the row did not exist then. Returns nil if the log lacks one of the changes.
+---@param version FormerVersion
+---@param last_row table? The row after its newest change.
+local function read_former_version(space, version, last_row)
+    -- {previous, row}: the row before and after a change. An addition has no `previous`, and a removal has no `row`.
+    local first = log.exact_rows(space.name, version.first)
+    if first == nil then
         return nil
     end
-    local versions = {wanted = first.previous, expected = last.row, key = space.key_definition:extract_key(first.previous or first.row)}
-    if first.previous == nil or requested.sources == nil then
-        return versions
+    local former = {row = first.previous, key = space.key_definition:extract_key(first.previous or first.row)}
+    if first.previous == nil or version.sources == nil then
+        return former
     end
 
     local fields_by_change = {}
-    local fields = {}
-    for name, number in pairs(requested.sources) do
+    former.fields = {}
+    for name, number in pairs(version.sources) do
         fields_by_change[number] = fields_by_change[number] or {}
         fields_by_change[number][space.by_name[name].number] = true
-        fields[space.by_name[name].number] = true
+        former.fields[space.by_name[name].number] = true
     end
-    local merged = last.row or first.previous
+    local merged = last_row or first.previous
     for number, only in pairs(fields_by_change) do
-        local source = number == requested.first and first or log.exact_rows(space.name, number)
+        local source = number == version.first and first or log.exact_rows(space.name, number)
         merged = spaces.change(merged, undo_rows.find_changes(space, merged, source.previous, only))
     end
     -- A row that keeps a later change also keeps its authors.
     if not undo_rows.is_same(space, merged, first.previous) then
-        versions.wanted = merged
+        former.row = merged
     end
-    versions.fields = last.row and fields
+    return former
+end
+
+-- Returns `wanted`, `expected` and `fields` of an UndoItem, with the primary key. Nil if the log lacks one of the changes.
+---@param requested RequestedRow
+local function read_versions(space, requested)
+    local last = log.exact_rows(space.name, requested.last)
+    local wanted = last and read_former_version(space, requested, last.row)
+    if wanted == nil then
+        return nil
+    elseif requested.applied == nil then
+        return {wanted = wanted.row, expected = last.row, key = wanted.key, fields = last.row and wanted.fields}
+    end
+
+    local applied = read_former_version(space, requested.applied, last.row)
+    if applied == nil then
+        return nil
+    end
+    local versions = {wanted = wanted.row, expected = applied.row, key = wanted.key}
+    if wanted.row ~= nil and applied.row ~= nil then
+        -- Clients can have changed the other fields that the earlier commits have restored.
+        versions.fields = {}
+        for number in pairs(undo_rows.find_changes(space, applied.row, wanted.row, wanted.fields)) do
+            versions.fields[number] = true
+        end
+    end
     return versions
 end
 
@@ -191,16 +221,32 @@ local function write_wanted_row(space, item)
     return item.written
 end
 
+-- Returns the set of the groups that no earlier call has restored. If a row of such a group has its wanted values, a client has written
+-- them: it can have spent the amount of the very transfer that is undone.
+local function find_unrestored_groups(items, request)
+    local is_unrestored = {}
+    for _, item in ipairs(items) do
+        if item.rejection == nil and not is_unrestored[item.group] then
+            local stored = indexes.get(item.space.name, item.key)
+            is_unrestored[item.group] = request.is_trial or not undo_rows.is_same(item.space, stored, item.wanted, item.fields)
+        end
+    end
+    return is_unrestored
+end
+
 -- Writes or removes the row of an item. Returns a true value on success, and nil and a rejection on failure. Returns nil without a
 -- rejection if a trigger has skipped the write.
-local function restore_row(space, item)
+local function restore_row(space, item, is_unrestored)
     item.stored = indexes.get(space.name, item.key)
     item.written = nil
 
-    if undo_rows.is_same(space, item.stored, item.wanted, item.fields) then
+    local is_wanted = undo_rows.is_same(space, item.stored, item.wanted, item.fields)
+    if is_wanted and (item.wanted == nil or not is_unrestored[item.group]) then
         return true
     elseif not undo_rows.is_same(space, item.stored, item.expected, item.fields) then
         return nil, CHANGED
+    elseif is_wanted then
+        return true
     elseif item.wanted ~= nil then
         return write_wanted_row(space, item)
     end
@@ -274,9 +320,10 @@ local function try_transaction(items, author, request, placement)
     local is_valid = true
     local duplicates = {}
     local transaction = recorder.begin(author)
+    local is_unrestored = find_unrestored_groups(items, request)
     for _, item in ipairs(items) do
         if item.rejection == nil then
-            local _, rejection = rejections.catch(restore_row, item.space, item)
+            local _, rejection = rejections.catch(restore_row, item.space, item, is_unrestored)
             item.rejection = rejection
             if rejection ~= nil and item.stored ~= nil and item.wanted ~= nil and rejection.code:endswith('_EXISTS') then
                 table.insert(duplicates, item)
@@ -317,15 +364,14 @@ local function readmit_without_authors(items)
 end
 
 -- Rejects all rows of each group that has a rejected row.
----@param groups integer[] The group of each item. Empty if each stands alone.
-local function hold_groups(items, groups)
+local function hold_groups(items)
     local is_refused = {}
-    for i, group in ipairs(groups) do
-        is_refused[group] = is_refused[group] or items[i].rejection ~= nil
+    for _, item in ipairs(items) do
+        is_refused[item.group] = is_refused[item.group] or item.rejection ~= nil
     end
-    for i, group in ipairs(groups) do
-        if is_refused[group] and items[i].rejection == nil then
-            items[i].rejection = HELD
+    for _, item in ipairs(items) do
+        if is_refused[item.group] and item.rejection == nil then
+            item.rejection = HELD
         end
     end
 end
@@ -341,6 +387,7 @@ local function restore_rows(request, placement)
         local stored_name = spaces.catalog(request.hash).stored_names[requested.space]
         write_pause.wait(stored_name)
         items[i] = prepare_item(requested, spaces.catalog(request.hash), placement.hold_bucket)
+        items[i].group = (request.groups or {})[i] or items[i]
         if items[i].rejection == nil and #items[i].space.author_fields > 0 then
             table.insert(items_with_authors, items[i])
         end
@@ -348,11 +395,11 @@ local function restore_rows(request, placement)
 
     -- The change log shows the first two as the subject and the operation of each change.
     local author = {box.session.user(), 'undo', request.skips_tasks and change_tasks.SKIPPED_DEPTH or nil}
-    hold_groups(items, request.groups or {})
+    hold_groups(items)
     -- The loop ends, because each failed transaction rejects at least one more item, and no item is readmitted twice.
     while not try_transaction(items, author, request, placement) do
         readmit_without_authors(items_with_authors)
-        hold_groups(items, request.groups or {})
+        hold_groups(items)
         fiber.yield()
         write_gate.pass_or_raise()
         if binding.schema_version() ~= schema_version then
