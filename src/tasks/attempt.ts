@@ -2,7 +2,12 @@ import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { AttemptTally } from '../observability/attempt-tally.js';
 import type { ClaimedTask, Forwarding, QueueReply, TaskFailure } from '../records/protocol/task-calls.js';
 import type { ReadLog } from '../records/query/read.js';
-import { LeaseLostError, TaskForwardedError, type RowCounts } from '../records/query/tasks.js';
+import {
+  LeaseLostError,
+  TaskForwardedError,
+  TaskQueueFullError,
+  type RowCounts,
+} from '../records/query/tasks.js';
 import { callForRow } from './each/row-call.js';
 import { RowSource } from './each/row-source.js';
 import type { RowFailure } from './each/settlement.js';
@@ -186,7 +191,8 @@ export class Attempt {
     const retryForMs = isRow
       ? decideRowRetryTime(error, kind)
       : decideRetryTime(error, kind.retryForMs, { hasRead: this.#hasRead });
-    const request = { id, attempt, failure, retry_for_ms: retryForMs };
+    const awaited = error instanceof TaskQueueFullError ? { awaited: error.awaited } : {};
+    const request = { id, attempt, failure, retry_for_ms: retryForMs, ...awaited };
     const reply = await this.#context.queue.callBucket({ bucket }, 'fail', request);
     if (!reply.has_lease) return { outcome: 'abandoned', error };
     return { outcome: reply.has_given_up ? 'failed' : 'retried', error, failure };

@@ -3,11 +3,13 @@ import type { FileJob } from '../../import-export/file-job.js';
 import { readRowId, Row } from '../../records/model/row.js';
 import { outdatedFindingsCode } from '../../records/protocol/announcements.js';
 import type { StepFinding } from '../../records/protocol/writes.js';
+import { TaskBacklogError } from '../../records/query/tasks.js';
 import type { WriteStep } from '../../records/query/write.js';
 import type { AnnouncedRows, Announcer } from '../../records/store/sharded/announcer.js';
 import { readFindings, type WriteFindings } from '../../records/store/sharded/findings.js';
 import type { ObservedShards } from '../../shards/observed-shards.js';
 import { getFirstShard } from '../../shards/shards.js';
+import { sendDespiteBacklog } from '../../tasks/backlog-wait.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { UndoRejection } from '../steps/step-results.js';
 import type { FormerVersion, Reversal } from './reversals.js';
@@ -111,10 +113,28 @@ export async function sendBatch(
   const hasRemovals = batch.some(({ wanted }) => wanted === null);
 
   for (let retries = 0; ; retries += 1) {
-    const rejections = await tryBatch(batch, cluster, options);
+    const rejections = await tryDespiteBacklog(batch, cluster, options);
     const isOutdated = rejections.values().some(({ code }) => code === outdatedFindingsCode);
     if (!isOutdated || announcer === null) return rejections;
     await announcer.prepareRetry({ shardName, retries, startedAt, hasRemovals }, retryOptions);
+  }
+}
+
+/** Waits like an import while a change task is far behind. Rejects with OperatorError if that task makes no progress. */
+async function tryDespiteBacklog(
+  batch: readonly Reversal[],
+  cluster: ClusterAccess,
+  options: BatchOptions,
+): Promise<Rejections> {
+  const { context, signal } = cluster.source;
+  try {
+    return await sendDespiteBacklog(() => tryBatch(batch, cluster, options), {
+      clock: context.clock,
+      signal,
+    });
+  } catch (error) {
+    if (!(error instanceof TaskBacklogError)) throw error;
+    throw new OperatorError('The undo is not complete', [error.message, 'then repeat the command']);
   }
 }
 
@@ -134,6 +154,8 @@ async function tryBatch(
     is_trial: isTrial,
     skips_tasks: source.parameters.has('skip-tasks'),
   });
+  const { task, position = 0 } = result[0] ?? {};
+  if (task !== undefined) throw new TaskBacklogError(task, position);
   // The first call can have been committed. Only the log then tells which of the transactions are still in effect.
   if (isRepeated && !isTrial && result.some((rejection) => rejection?.code === 'CHANGED'))
     throw new OperatorError('The undo was interrupted, and its rows have changed meanwhile', [

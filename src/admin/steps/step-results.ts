@@ -128,6 +128,9 @@ export const undoRejectionSchema = z.object({
   constraint: z.string().optional(),
   /** The space whose rows refer to the row. */
   referrer: z.string().optional(),
+  /** For TASK_QUEUE_FULL: the change task that is behind, and how far it has read the change log. */
+  task: z.string().optional(),
+  position: z.number().optional(),
 });
 export type UndoRejection = z.output<typeof undoRejectionSchema>;
 

@@ -48,7 +48,7 @@ export interface TaskOptions<
   readonly maxQueued?: number;
   /**
    * How many bytes these tasks can take; by default an eighth of `memtx.memory`. A task takes 200 bytes, plus its arguments
-   * or rows.
+   * or rows. A kind gets less while other kinds have long queues: together they have twice this value or the default, whichever is more.
    */
   readonly maxQueuedBytes?: number;
 }
@@ -194,7 +194,8 @@ export function task<
 /**
  * Declares a task that runs once for each change of a space, in the order of the changes for each row. These changes get no task, and
  * are reported as CHANGES_MISSED: the oldest changes of a row that has a tenth of a full queue, if its task fails or the backlog is at
- * 50 %; writes in Lua, once the backlog takes an eighth of `memtx.memory` and twice `changes.max_bytes`; `truncate()`; and changes
+ * 50 %; writes in Lua, once the backlog takes an eighth of `memtx.memory` and twice `changes.max_bytes`, or less beside other backlogs;
+ * `truncate()`; and changes
  * that `erase` has erased first.
  */
 export function task<

@@ -67,6 +67,8 @@ const rejectionSchema = writeProblemSchema.extend({
   task: z.string().default(''),
   /** For TASK_QUEUE_FULL because of a backlog: how far the task has read the change log. */
   position: z.number().optional(),
+  /** For TASK_QUEUE_FULL: that task, and the tasks that it waits for. */
+  awaited: z.array(z.string()).optional(),
   /** The bucket of each step, followed by the bucket of each read, for SEVERAL_SHARDS. */
   row_buckets: z.array(z.number().nullable()).default([]),
 });
@@ -181,8 +183,10 @@ function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
   if (code === 'KEY_UNUSED') return new KeyUnusedError();
   if (code === 'TRIAL_PASSED') return new TrialPassedError();
   if (code === 'TASK_QUEUE_FULL') {
-    const { task, position } = rejection;
-    return position === undefined ? new TaskQueueFullError(task) : new TaskBacklogError(task, position);
+    const { task, position, awaited } = rejection;
+    return position === undefined
+      ? new TaskQueueFullError(task, awaited)
+      : new TaskBacklogError(task, position, awaited);
   }
   if (code === 'LEASE_LOST') return new LeaseLostError();
   // Only the write of a task is not sent on by the writer itself.

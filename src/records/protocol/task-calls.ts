@@ -188,7 +188,11 @@ interface QueueArguments extends AdminArguments {
   wait: KindsRequest;
   claim: KindsRequest & { readonly claim_id: string };
   renew: AttemptId;
-  fail: AttemptId & { readonly failure: TaskFailure; readonly retry_for_ms: number };
+  fail: AttemptId & {
+    readonly failure: TaskFailure;
+    readonly retry_for_ms: number;
+    readonly awaited?: readonly string[];
+  };
   schedule: {
     readonly kind: string;
     readonly cron: string;

@@ -85,9 +85,13 @@ export interface TaskCompletion {
 
 /** A kind of task has reached its limit. Nothing was applied, and the request can be repeated. */
 export class TaskQueueFullError extends StoreError {
-  constructor(task: string, remedy = 'Try again later') {
+  /** The full kind, and the kinds that it waits for: records/tasks/waits.lua. */
+  readonly awaited: readonly string[];
+
+  constructor(task: string, awaited: readonly string[] = [], remedy = 'Try again later') {
     const message = `Too many tasks of ${task} are waiting; this attempt was not applied. ${remedy}`;
     super('TASK_QUEUE_FULL', message, { task });
+    this.awaited = awaited;
   }
 }
 
@@ -96,9 +100,10 @@ export class TaskBacklogError extends TaskQueueFullError {
   /** Changes as long as the task makes progress. */
   readonly position: number;
 
-  constructor(task: string, position: number) {
+  constructor(task: string, position: number, awaited: readonly string[] = []) {
     super(
       task,
+      awaited,
       `Try again when a gateway has run them. employee-gateway tasks shows if they are paused or failing. As a last resort, an operator can give up the waiting changes: employee-gateway tasks skip --kind ${task}`,
     );
     this.position = position;

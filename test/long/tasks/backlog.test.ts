@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { writeOperations } from '../../../tools/testkit/private-config.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
@@ -12,7 +13,7 @@ import { insertRows } from '../../support/insert-rows.js';
 import { createGate, probeSource, TaskProbe } from '../../support/task-probe.js';
 import { isKindIdle } from './project.js';
 
-/* A change task is slower than the writes to its space. Each test continues the one before. */
+/* A change task is slower than the writes to its space, and a second one keeps up. Each test continues the one before. */
 
 const maxLogRows = 1_000;
 /** The limit of a backlog is not lower than this, so that a batch of bulk work cannot use up the room of other writes. */
@@ -31,11 +32,13 @@ ${probeSource}
 export const rescore = task({ each: { space: 'users' }, writes: ['users'] }, ({ row }, db) => {
   db.users.update(row.id, { score: 2 });
 });`;
+/** A test holds these tasks for as long as it needs. After a timeout, they would run a second time. */
 const onUser = `
-export const onUser = task({ on: { space: 'users' }, maxQueued: 200, concurrency: 50, writes: ['users'] }, async ({ after }, db, run) => {
+export const onUser = task({ on: { space: 'users' }, maxQueued: 50, concurrency: 50, timeoutMs: 3_600_000, writes: ['users'] }, async ({ after }, db, run) => {
   await probe('onUser', after, run);
   if (after.score === 7) db.users.update(after.id, { score: 8 });
-});`;
+});
+export const alsoOnUser = task({ on: { space: 'users', kinds: ['REMOVED'] } }, () => {});`;
 
 const cluster = useCluster({
   names: ['a1'],
@@ -49,7 +52,11 @@ let lastId = 0;
 const lua = (chunk: string, ...args: unknown[]) => cluster().evaluate('a1', chunk, ...args);
 const command = (line: string) => run(line.split(' '), { CLUSTER_CONFIG: cluster().definition.path });
 const isIdle = () => lua(isKindIdle, 'onUser');
-const countCalls = () => probe.listCalls('onUser').length;
+const readProgress = () =>
+  lua(
+    `return tostring(box.space['records.task_kinds'] and box.space['records.task_kinds']:get('onUser')) .. ...`,
+    ` ${probe.calls.length}`,
+  );
 const readShare = async () =>
   Number(await lua(`return require('records.tasks.backlogs').get_share('onUser', 'users')`));
 const countFailed = () => lua(`return box.space['records.task_kinds']:get('onUser').failed`);
@@ -58,23 +65,18 @@ const countUsers = async () => Number(await lua('return box.space.users:len()'))
 const addUser = (fields = '') =>
   gateway.ask(`mutation { addUser(input: { id: ${++lastId} ${fields} }) { bookmark } }`);
 
-/** Resolves when bulk work has filled its part of the backlog. That takes 7,500 writes, so only a standstill is a failure, not their speed. */
-async function waitUntilHeldUp(): Promise<void> {
-  let share = await readShare();
-  while (share < 0.75) {
-    const before = share;
-    await waitFor(`the backlog grows beyond ${before}`, async () => (await readShare()) > before);
-    share = await readShare();
-  }
+/** Resolves when a command has filled its part of the backlog. Rejects if the command ends first; its speed does not matter. */
+async function waitUntilHeldUp(running: ReturnType<typeof command>): Promise<void> {
+  while ((await readShare()) < 0.75) expect(await Promise.race([running, delay(20)])).toBeUndefined();
 }
 
-/** Resolves when all changes have had their tasks. One row's 5,000 tasks run one after another, so again only a standstill is a failure. */
+/** Resolves when all changes have had their tasks. Only a standstill is a failure, not their speed. */
 async function waitUntilIdle(): Promise<void> {
   while (!(await isIdle())) {
-    const before = countCalls();
+    const before = await readProgress();
     await waitFor(
-      `a task follows the first ${before}`,
-      async () => countCalls() > before || (await isIdle()),
+      `the task gets beyond ${before}`,
+      async () => (await readProgress()) !== before || (await isIdle()),
     );
   }
 }
@@ -92,13 +94,30 @@ async function importUsers(count: number) {
   return command(`import users ${path}`);
 }
 
+/** Lua: makes 500 changes as with `--skip-tasks`. They count in a backlog, but take no time when the task catches up. */
+const makeSkippedChanges = `local recorder = require('records.changes.recorder')
+  local transaction = recorder.begin({'test', 'fill', require('records.tasks.change_tasks').SKIPPED_DEPTH})
+  for id = 1000001, 1000250 do
+    box.space.users:insert({id})
+    box.space.users:delete(id)
+  end
+  recorder.commit(transaction)`;
+
 /** Writes in Lua, which no backlog holds up. */
-async function overfill(): Promise<void> {
-  const first = lastId + 1;
-  lastId += maxBacklogRows + 500;
-  await insertRows(cluster(), { space: 'users', first, last: lastId, row: '{id, 1}' });
-  await waitFor('the backlog is full', async () => (await readShare()) >= 1);
+async function addSkippedChanges(count: number): Promise<void> {
+  for (let done = 0; done < count; done += 500) await lua(makeSkippedChanges);
+  await lua(`require('records.tasks.backlogs').update()`);
 }
+
+/** Fills the queue of the held task, and puts about `count` changes into its backlog. */
+async function fillBacklog(count: number): Promise<void> {
+  const first = lastId + 1;
+  lastId += 150;
+  await insertRows(cluster(), { space: 'users', first, last: lastId, row: '{id, 1}' });
+  await addSkippedChanges(count);
+}
+
+const overfill = () => fillBacklog(maxBacklogRows + 500);
 
 beforeAll(async () => {
   await writeOperations(cluster().definition.path, rescore + onUser);
@@ -113,14 +132,14 @@ afterAll(() => gateway?.stop());
 
 test('an import waits for the task, while other writes go on, and no change is lost', async () => {
   const gate = holdTasks();
-  // The queue takes 200 of these. Two batches of 500 then take the backlog from below 75 % of the log to more than all of it.
-  await importUsers(400);
-  const importing = importUsers(maxBacklogRows + 500);
-  await waitUntilHeldUp();
+  // One batch of 500 takes the backlog beyond 75 %, and half of the log with it.
+  await fillBacklog(7_000);
+  const importing = importUsers(600);
+  await waitUntilHeldUp(importing);
 
   await gateway.ask('mutation { addTeam(input: { id: 1 }) { bookmark } }');
   await addUser('teamId: 1');
-  expect(await countUsers()).toBeLessThan(maxBacklogRows);
+  expect(await countUsers()).toBeLessThan(lastId);
   gate.resolve();
 
   expect(await importing).toMatchObject({ code: 0 });
@@ -131,8 +150,9 @@ test('an import waits for the task, while other writes go on, and no change is l
 
 test('a task with each waits too, and calls its function once for each row', async () => {
   const gate = holdTasks();
+  await fillBacklog(7_000);
   const running = command('tasks run rescore');
-  await waitUntilHeldUp();
+  await waitUntilHeldUp(running);
   await expect(addUser()).resolves.toBeDefined();
   gate.resolve();
 
@@ -153,6 +173,12 @@ test('a full backlog refuses writes to its space, also by a cascade, but not tho
   const removal = gateway.ask('mutation { removeTeam(input: { id: 1 }) { bookmark } }');
   await expect(removal).rejects.toMatchObject(refusal);
   await gateway.ask('mutation { updateTeam(input: { id: 1, name: "Blue" }) { bookmark } }');
+  // These writes change no user.
+  await gateway.ask(
+    'mutation { addTeam(input: { id: 2 }) { bookmark } removeTeam(input: { id: 2 }) { bookmark } }',
+  );
+  const missing = gateway.ask('mutation { removeUser(input: { id: 999999 }) { bookmark } }');
+  await expect(missing).rejects.toMatchObject({ codes: ['USER_NOT_FOUND'] });
 
   const later = holdTasks();
   gate.resolve();
@@ -161,6 +187,33 @@ test('a full backlog refuses writes to its space, also by a cascade, but not tho
   later.resolve();
   await waitUntilIdle();
   expect(await countFailed()).toBe(0);
+});
+
+test('an undo waits like an import', async () => {
+  await gateway.ask('mutation { updateUser(input: { id: 3, score: 30 }) { bookmark } }');
+  const since = await lua(`return require('records.changes.log').last('users').at / 1000`);
+  await gateway.ask('mutation { updateUser(input: { id: 3, score: 31 }) { bookmark } }');
+  const gate = holdTasks();
+  await fillBacklog(7_500);
+  await lua(`local undo = require('records.operator.undo')
+    local apply = undo.apply
+    function undo.apply(...)
+      undo.apply = apply
+      rawset(_G, 'first_result', apply(...))
+      return first_result
+    end`);
+
+  const undoing = command(
+    `undo users --since ${new Date(Number(since)).toISOString()} --operation updateUser --apply`,
+  );
+  await waitFor(
+    'the undo is refused',
+    () => lua(`return first_result[1].code == 'TASK_QUEUE_FULL'`),
+    patience,
+  );
+  gate.resolve();
+  expect(await undoing).toMatchObject({ code: 0 });
+  await waitUntilIdle();
 });
 
 test('a backlog does not shorten the history of another space', async () => {
@@ -184,8 +237,8 @@ test('the backlog of one row refuses no write, and is shortened in short transac
   const gate = holdTasks();
   await lua(slowDownRemovals);
   const update100Times = `for _ = 1, 100 do box.space.users:update(1, {{'+', 'score', 10}}) end`;
-  for (let count = 0; count < 1.2 * maxBacklogRows; count += 100)
-    await lua(`box.atomic(function() ${update100Times} end)`);
+  await lua(`box.atomic(function() ${update100Times} end)`);
+  await addSkippedChanges(maxBacklogRows + 500);
   await expect(addUser()).resolves.toBeDefined();
   const transactions = await waitFor('ten tasks are removed', () =>
     lua('return #removing_transactions == 10 and removing_transactions'),
@@ -209,13 +262,14 @@ test('erase works with a full backlog, and tasks skip releases the writes', asyn
 
 test('an import waits for a gateway, and not for a task that was removed', async () => {
   await gateway.stop();
-  const importing = importUsers(maxBacklogRows + 500);
-  await waitUntilHeldUp();
-  expect(await countUsers()).toBeLessThan(lastId - 1_000);
+  await fillBacklog(7_000);
+  const importing = importUsers(1_500);
+  await waitUntilHeldUp(importing);
+  expect(await countUsers()).toBeLessThan(lastId - 500);
 
   await writeOperations(cluster().definition.path, rescore);
   gateway = await startGateway(cluster());
   await expect(addUser()).resolves.toBeDefined();
   expect(await importing).toMatchObject({ code: 0 });
   await waitFor('the log has given up the backlog', isTrimmed, patience);
-}, 90_000);
+});

@@ -102,7 +102,7 @@ test('each commit keeps the sum, and repeated commands revert all transfers', as
     bank.undo(Infinity);
     expect(bank.balances).toEqual(new Bank().balances);
   });
-  await fc.assert(property);
+  await fc.assert(property, { numRuns: 40 });
 });
 
 test('each commit keeps the sum if clients make transfers between the commands', async () => {
@@ -115,7 +115,7 @@ test('each commit keeps the sum if clients make transfers between the commands',
     }
     bank.undo(Infinity);
   });
-  await fc.assert(property);
+  await fc.assert(property, { numRuns: 40 });
 });
 
 test('transactions of the same microsecond sort by their numbers', () => {

@@ -49,6 +49,21 @@ local observers, indexers, mirrors = {}, {}, {}
 -- The ids of two transactions: one is hidden from the observers, the other from all.
 local hidden, skipped
 
+-- The last transaction of list_changed_spaces(): {id, names}.
+local listed = {}
+
+local function note_changed_space(name)
+    if listed.id ~= nil and listed.id == transaction_id() then
+        listed.names[name] = true
+    end
+end
+
+-- Returns a set that gets the name of each observed space which the open transaction changes from now on, until the next call.
+local function list_changed_spaces()
+    listed = {id = transaction_id(), names = {}}
+    return listed.names
+end
+
 local function notify_all(name, previous, row)
     if mirrors[name] ~= nil then
         notify(mirrors[name], previous, row)
@@ -123,6 +138,7 @@ local function after_statement(previous, row, name, request_type)
         error(REFUSAL:format(tostring(request_type):lower(), name), 0)
     end
     statement_count = statement_count + 1
+    note_changed_space(name)
     if transaction_id() == observed_at_once then
         notify_all(name, previous, row)
     end
@@ -149,6 +165,7 @@ end
 -- By the current name: a space keeps its triggers when it is renamed.
 local function on_replace(previous, row, name)
     if not is_replicated() and transaction_id() ~= skipped then
+        note_changed_space(name)
         notify_all(name, previous, row)
     end
 end
@@ -187,6 +204,7 @@ return {
     resume = resume,
     count = function() return statement_count end,
     observe_at_once = observe_at_once,
+    list_changed_spaces = list_changed_spaces,
     has_foreign = function() return has_events and foreign_triggers.exist() end,
     is_observed_at_once = function() return not has_events or (box.is_in_txn() and observed_at_once == transaction_id()) end,
     -- Hides the open transaction from the observers. Must precede its statements.

@@ -98,12 +98,13 @@ end
 -- `attempts` is the state of long_writes.apply().
 ---@return RemovalResult
 local function run_transaction(step, attempts, is_allowed)
-    if not write_gate.pass({is_bulk = true}) or not is_allowed() or backlogs.find_rejection(steps.targets(step, {}), true) then
+    if not write_gate.pass({is_bulk = true}) or not is_allowed() then
         return POSTPONED
     end
 
     -- Like a write of a client, the transaction sees the writes that wait for their quorum, and waits for its own quorum.
     local transaction = recorder.begin(AUTHOR, {txn_isolation = 'read-committed', is_sync = leadership.has_synchronous_spaces() or nil})
+    local changed_spaces = not step.space.is_vinyl and backlogs.watch_transaction() or nil
     local reply = long_writes.apply(attempts, apply_step, step)
     if reply.status ~= 'ok' then
         box.rollback()
@@ -111,7 +112,7 @@ local function run_transaction(step, attempts, is_allowed)
         result.suspects = list_suspects(reply)
         return result
     end
-    if not pcall(recorder.commit, transaction) then
+    if backlogs.find_rejection(changed_spaces, {is_bulk = true}) or not pcall(recorder.commit, transaction) then
         box.rollback()
         return POSTPONED
     end

@@ -2,6 +2,7 @@
 -- before an entry of the change log. A removed row is restored byte for byte, also with fields that are not declared.
 local announcements = require('records.write.announcements')
 local authors = require('records.values.authors')
+local backlogs = require('records.tasks.backlogs')
 local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
 local change_tasks = require('records.tasks.change_tasks')
@@ -313,13 +314,14 @@ local function restore_swapped_rows(items)
 end
 
 -- Restores all items without a rejection in one transaction, and returns true. If an item fails, sets its rejection, rolls back and
--- returns false: the other items must then be checked again without that item.
+-- returns false: the other items must then be checked again without that item. Raises the rejection of a backlog.
 ---@param placement UndoPlacement
 local function try_transaction(items, author, request, placement)
     placement.verify()
     local is_valid = true
     local duplicates = {}
     local transaction = recorder.begin(author)
+    local changed_spaces = backlogs.watch_transaction()
     local is_unrestored = find_unrestored_groups(items, request)
     for _, item in ipairs(items) do
         if item.rejection == nil then
@@ -345,6 +347,11 @@ local function try_transaction(items, author, request, placement)
     end
 
     if is_valid and not request.is_trial then
+        local backlog_rejection = backlogs.find_rejection(changed_spaces, {is_bulk = true})
+        if backlog_rejection ~= nil then
+            box.rollback()
+            error(backlog_rejection, 0)
+        end
         announcements.announce_here(placement.claim)
         recorder.commit(transaction)
     else
@@ -378,6 +385,7 @@ end
 
 ---@param placement UndoPlacement
 local function restore_rows(request, placement)
+    backlogs.update()
     write_gate.pass_or_raise({is_bulk = true})
     local schema_version = binding.schema_version()
     local items = {}
@@ -417,7 +425,7 @@ end
 
 -- Restores `request.rows`, a list of RequestedRow. `request.hash` selects the version of config.yaml that the command has.
 -- Returns for each row null, or the rejection that keeps it as it is. With `request.is_trial`, it rolls back. Idempotent.
--- If the findings are outdated (write/announcements.lua), all rows get that rejection.
+-- If the findings are outdated (write/announcements.lua), or a backlog holds up the batch, all rows get that rejection.
 undo.apply = steps.writing_on_leader(function(request)
     local held_buckets = {}
 
@@ -443,12 +451,13 @@ undo.apply = steps.writing_on_leader(function(request)
 
     local placement = {hold_bucket = hold_bucket, claim = announced or announcements.new_claim(), verify = verify}
     local succeeded, result = pcall(fibers.finally, release_buckets, restore_rows, request, placement)
-    local is_outdated = not succeeded and type(result) == 'table' and result.code == announcements.OUTDATED
-    announcements.finish(placement.claim, {is_decided = succeeded or is_outdated})
+    local code = not succeeded and type(result) == 'table' and result.code
+    local must_wait = code == announcements.OUTDATED or code == 'TASK_QUEUE_FULL'
+    announcements.finish(placement.claim, {is_decided = succeeded or must_wait})
     if succeeded then
         return result
-    elseif is_outdated then
-        return fun.iter(request.rows):map(function() return {code = result.code} end):totable()
+    elseif must_wait then
+        return fun.iter(request.rows):map(function() return {code = code, task = result.task, position = result.position} end):totable()
     elseif pending_constraints.is_refusal(result) then
         box.rollback()
         steps.refuse(steps.CODES.CONSTRAINT_PENDING, pending_reasons.complete(result).message)

@@ -1,11 +1,14 @@
 -- Keeps the changes that a change task has not read, its backlog, in the log, and limits it by holding up the writes to its space.
 --
--- A backlog does not count toward the limits of the log, but has the same limits once more, and at least MIN_ROWS. Its share of them
--- decides:
+-- A backlog does not count toward the limits of the log, but has the same limits once more, and at least MIN_ROWS. The backlogs of all
+-- spaces share twice the bytes of the log: tasks/shared_limits.lua. The share that a backlog has of its limits decides:
 --
 --   from 1/2   a row with a large part of the kind's tasks gives up its oldest ones: tasks/change_tasks.lua
---   from 3/4   bulk work is refused, and waits: imports, tasks with `each` and expiry
---   from 1     all writes are refused, except those of change tasks, which must be able to empty their queues
+--   from 3/4   bulk work is refused, and waits: imports, undo, tasks with `each` and expiry
+--   from 1     all writes are refused
+--
+-- Only a write that changes a row of the space is refused. A task passes its own backlog, and that of a kind which waits for this task
+-- (tasks/waits.lua): otherwise that backlog could never shrink.
 --
 -- Only the leader counts backlogs, in memory. Each entry is read once when it enters a backlog, and once when it leaves it.
 local declared_kinds = require('records.tasks.declared_kinds')
@@ -15,8 +18,11 @@ local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
 local long_lanes = require('records.tasks.long_lanes')
 local retention = require('records.changes.retention')
+local shared_limits = require('records.tasks.shared_limits')
 local spaces = require('records.catalog.spaces')
 local storage = require('records.tasks.storage')
+local triggers = require('records.catalog.triggers')
+local waits = require('records.tasks.waits')
 
 local backlogs = {}
 
@@ -28,12 +34,16 @@ local backlogs = {}
 ---@field rows integer
 ---@field bytes integer
 
+---@class BacklogWriter
+---@field is_bulk boolean
+---@field task string? The kind of the task that writes.
+
 local BULK_SHARE = 3 / 4
 -- Bulk work passes its share by up to a batch of each writer, of at most 1,000 rows. The rest must leave room for the other writes.
 local MIN_ROWS = 10000
--- The writes of other programs cannot be refused. Beyond this share of memtx.memory, or twice the bytes of the log, the oldest changes
--- are given up, so that the node keeps working.
-local MAX_MEMORY_SHARE = 1 / 8
+-- The writes of other programs cannot be refused. So the backlogs share a second, higher limit, beyond which their oldest changes are
+-- given up, and the node keeps working. It is this share of memtx.memory, and at least twice the first limit.
+local MAX_MEMORY_SHARE = 1 / 4
 -- A running gateway asks for the tasks of its kinds at least this often.
 local ASKING_SECONDS = 3
 -- A gateway that starts or stops polls for a while without asking.
@@ -49,6 +59,26 @@ local by_space = {}
 ---@type table<string, number> By the name of a kind: for how long gateways have run since one has last asked for its tasks.
 local missing_seconds = {}
 local counted_term, updated_at
+-- The sums of the last update. The kinds of a space share its entries, so only its longest backlog counts.
+---@type {by_space: table<string, integer>, bytes: integer, count: integer}
+local kept = {by_space = {}, bytes = 0, count = 0}
+-- False if the last update has found that no write needs a check.
+local can_hold_up = false
+
+local function get_capacity()
+    return 2 * retention.get_max_bytes()
+end
+
+-- Returns the bytes that a backlog of a space may have, if all spaces share `capacity`.
+local function get_max_bytes(space_name, capacity)
+    return shared_limits.get_limit({capacity = capacity, used = kept.bytes, count = kept.count}, kept.by_space[space_name] or 0)
+end
+
+---@param backlog Backlog
+local function measure_share(backlog)
+    local max_rows = math.max(retention.get_max_rows(), MIN_ROWS)
+    return math.max(backlog.rows / max_rows, backlog.bytes / get_max_bytes(backlog.space, get_capacity()))
+end
 
 ---@return KindAnnouncement?
 local function find_recent_announcement(kind_name)
@@ -88,7 +118,7 @@ end
 -- Takes out the entries up to the cursor of the kind, and those for which there is no memory. Returns true if more can follow.
 ---@param backlog Backlog
 local function count_read_entries(backlog, cursor)
-    local max_bytes = math.max(2 * retention.get_max_bytes(), MAX_MEMORY_SHARE * tonumber(box.cfg.memtx_memory))
+    local max_bytes = get_max_bytes(backlog.space, math.max(2 * get_capacity(), MAX_MEMORY_SHARE * tonumber(box.cfg.memtx_memory)))
     if cursor >= backlog.last then
         backlog.cursor, backlog.last, backlog.rows, backlog.bytes = cursor, cursor, 0, 0
         return false
@@ -141,6 +171,39 @@ local function follow_kinds()
     return cursors
 end
 
+---@return Backlog?
+local function find_longest(space_name, is_included)
+    local longest
+    for _, backlog in pairs(by_space[space_name] or {}) do
+        if (longest == nil or backlog.cursor < longest.cursor) and is_included(backlog) then
+            longest = backlog
+        end
+    end
+    return longest
+end
+
+---@return table<string, Backlog> By the stored name of a space.
+local function list_longest()
+    local longest = {}
+    for space_name in pairs(by_space) do
+        longest[space_name] = find_longest(space_name, function() return true end)
+    end
+    return longest
+end
+
+local function add_up()
+    local longest = list_longest()
+    kept = {by_space = {}, bytes = 0, count = 0}
+    for space_name, backlog in pairs(longest) do
+        kept.by_space[space_name] = backlog.bytes
+        kept.bytes, kept.count = kept.bytes + backlog.bytes, kept.count + 1
+    end
+    can_hold_up = false
+    for _, backlog in pairs(longest) do
+        can_hold_up = can_hold_up or measure_share(backlog) >= BULK_SHARE
+    end
+end
+
 --- Brings the backlogs up to date. Yields if there is much to count; several fibers can then share that work.
 function backlogs.update()
     if storage.tasks() == nil or log.index() == nil then
@@ -151,34 +214,14 @@ function backlogs.update()
             fiber.yield()
         end
     end
-end
-
----@return Backlog?
-local function find_longest(space_name, is_included)
-    local longest
-    for _, backlog in pairs(by_space[space_name]) do
-        if (longest == nil or backlog.cursor < longest.cursor) and is_included(backlog) then
-            longest = backlog
-        end
-    end
-    return longest
+    add_up()
 end
 
 --- Returns what the log must keep, by the stored name of a space. Yields like update().
 ---@return table<string, Backlog>
 function backlogs.list_kept()
     backlogs.update()
-    local kept = {}
-    for space_name in pairs(by_space) do
-        kept[space_name] = find_longest(space_name, function() return true end)
-    end
-    return kept
-end
-
----@param backlog Backlog
-local function measure_share(backlog)
-    local max_rows = math.max(retention.get_max_rows(), MIN_ROWS)
-    return math.max(backlog.rows / max_rows, backlog.bytes / retention.get_max_bytes())
+    return list_longest()
 end
 
 --- Returns the share of its limits that the backlog of a kind takes.
@@ -192,51 +235,45 @@ function backlogs.forget(kind_name)
     for _, by_kind in pairs(by_space) do
         by_kind[kind_name] = nil
     end
+    add_up()
 end
 
 ---@param backlog Backlog
-local function holds_up(backlog, is_bulk)
-    if measure_share(backlog) < (is_bulk and BULK_SHARE or 1) then
+---@param writer BacklogWriter
+local function holds_up(backlog, writer)
+    if measure_share(backlog) < (writer.is_bulk and BULK_SHARE or 1) or waits.depends_on(backlog.kind, writer.task) then
         return false
     end
     local announcement = find_recent_announcement(backlog.kind)
     if announcement == nil then
         -- A command can import while no gateway runs.
-        return is_bulk and (missing_seconds[backlog.kind] or 0) < STARTING_SECONDS
+        return writer.is_bulk and (missing_seconds[backlog.kind] or 0) < STARTING_SECONDS
     end
     return long_lanes.find_oversized(announcement.kind) == nil
 end
 
--- Also looks at the spaces that the removal of a row can change.
----@return Backlog?
-local function find_obstacle(space, is_removal, is_bulk, visited)
-    local obstacle = by_space[space.name] and find_longest(space.name, function(backlog) return holds_up(backlog, is_bulk) end)
-    visited[space] = true
-    for _, referrer in ipairs(is_removal and space.referrers or {}) do
-        if obstacle == nil and referrer.on_remove ~= nil and not visited[referrer.served] then
-            obstacle = find_obstacle(referrer.served, referrer.on_remove == 'cascade', is_bulk, visited)
-        end
-    end
-    return obstacle
-end
-
---- Returns the rejection of a write that a backlog holds up, or nil. `position` changes as long as the task makes progress.
----@param targets {space: table, is_removed: boolean?}[]
----@param is_bulk boolean
-function backlogs.find_rejection(targets, is_bulk)
-    if next(by_space) == nil then
+--- Returns the rejection of a write that changes these spaces, or nil. `position` changes as long as the task makes progress.
+---@param space_names table<string, true>? Stored names.
+---@param writer BacklogWriter
+function backlogs.find_rejection(space_names, writer)
+    if space_names == nil then
         return nil
     end
-    local checked = {}
-    for _, target in ipairs(targets) do
-        local is_checked = target.space == checked.space and target.is_removed == checked.is_removed
-        local obstacle = not is_checked and find_obstacle(target.space, target.is_removed, is_bulk, {})
-        if obstacle then
-            return {status = 'rejected', code = 'TASK_QUEUE_FULL', task = obstacle.kind, position = obstacle.cursor}
+    for space_name in pairs(space_names) do
+        local obstacle = find_longest(space_name, function(backlog) return holds_up(backlog, writer) end)
+        if obstacle ~= nil then
+            local awaited = waits.list_awaited(obstacle.kind)
+            return {status = 'rejected', code = 'TASK_QUEUE_FULL', task = obstacle.kind, position = obstacle.cursor, awaited = awaited}
         end
-        checked = target
     end
     return nil
+end
+
+--- Must precede the statements of a transaction in memtx. Returns the set that find_rejection() takes after them, which includes the
+--- spaces of cascades and triggers. Returns nil while all backlogs are short.
+---@return table<string, true>?
+function backlogs.watch_transaction()
+    return can_hold_up and triggers.list_changed_spaces() or nil
 end
 
 return backlogs

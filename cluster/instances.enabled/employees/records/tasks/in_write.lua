@@ -9,6 +9,7 @@ local storage = require('records.tasks.storage')
 local task_clock = require('records.tasks.clock')
 local tracking = require('records.tasks.tracking')
 local validation = require('records.values.validation')
+local waits = require('records.tasks.waits')
 
 local in_write = {}
 
@@ -112,7 +113,7 @@ function in_write.apply(tasks, bucket)
     for i, task in ipairs(tasks.enqueued) do
         if queue.is_full(task.kind, task) then
             -- Raised, so that it is not stored as the outcome, and a retry can succeed.
-            error({status = 'rejected', code = 'TASK_QUEUE_FULL', task = task.kind}, 0)
+            error({status = 'rejected', code = 'TASK_QUEUE_FULL', task = task.kind, awaited = waits.list_awaited(task.kind)}, 0)
         end
         local is_delayed = task.due_at ~= nil and task.due_at >= task_clock.now() + NEW_CHAIN_DELAY_MS
         local continues_chain = completed ~= nil and not is_delayed

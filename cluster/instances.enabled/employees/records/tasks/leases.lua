@@ -9,6 +9,7 @@ local storage = require('records.tasks.storage')
 local task_clock = require('records.tasks.clock')
 local tenure = require('records.tasks.tenure')
 local tracking = require('records.tasks.tracking')
+local waits = require('records.tasks.waits')
 local wire = require('records.values.wire')
 
 local leases = {}
@@ -229,9 +230,12 @@ function leases.renew(request)
     return {has_lease = task ~= nil, is_removed = storage.tasks():get(request.id) == nil}
 end
 
----@param request {id: string, attempt: integer, failure: TaskFailure, retry_for_ms: number}
+---@param request {id: string, attempt: integer, failure: TaskFailure, retry_for_ms: number, awaited: string[]?}
 function leases.fail(request)
     local task = queue.find_leased(request)
+    if task ~= nil then
+        waits.note(task.kind, request.awaited)
+    end
     local has_given_up = task ~= nil and queue.fail(task, request.failure, request.retry_for_ms)
     return {has_lease = task ~= nil, has_given_up = has_given_up}
 end

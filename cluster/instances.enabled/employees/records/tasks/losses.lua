@@ -27,24 +27,31 @@ function losses.report(kind_name, topic, failure)
     queue.add({kind = kind_name, payload = {}, lane = lane, bucket = storage.find_any_bucket(), failure = failure})
 end
 
--- Returns the rows and the bytes that the failed tasks of a kind may have.
+-- Returns the rows and the bytes that the failed tasks of a kind may have. All kinds share one limit of bytes. A removal is a loss, so a
+-- kind can use all that the others leave, and gives way only while it has more than an equal part.
+---@param counts KindRow
 ---@param limits TaskLimits
-local function get_failed_limits(limits)
-    return math.max(limits.max_rows, MIN_FAILED.rows), math.max(queue.get_max_bytes(limits), MIN_FAILED.bytes)
+local function get_failed_limits(counts, limits)
+    local totals = storage.get_totals()
+    local capacity = queue.get_shared_bytes(limits)
+    local left_by_others = capacity - (totals.failed_bytes - storage.get_failed_bytes(counts))
+    local equal_part = capacity / math.max(1, totals.failed_kinds + (counts.failed == 0 and 1 or 0))
+    local max_bytes = math.min(queue.get_max_bytes(limits), math.max(left_by_others, equal_part))
+    return math.max(limits.max_rows, MIN_FAILED.rows), math.max(max_bytes, MIN_FAILED.bytes)
 end
 
 -- True if a kind would stay within its limits even if all of its tasks failed.
 ---@param limits TaskLimits
 function losses.can_keep_all(kind_name, limits)
     local counts = storage.read_kind(kind_name)
-    local max_rows, max_bytes = get_failed_limits(limits)
+    local max_rows, max_bytes = get_failed_limits(counts, limits)
     return counts.rows <= max_rows and counts.bytes <= max_bytes
 end
 
 ---@param kind DeclaredKind
 local function has_too_many_failed(kind)
     local counts = storage.read_kind(kind.name)
-    local max_rows, max_bytes = get_failed_limits(kind)
+    local max_rows, max_bytes = get_failed_limits(counts, kind)
     -- A task with `each` stops itself after the batch that passes the limit. That batch must not displace earlier rows.
     local factor = kind.has_each and 2 or 1
     return counts.failed > factor * max_rows or storage.get_failed_bytes(counts) > factor * max_bytes

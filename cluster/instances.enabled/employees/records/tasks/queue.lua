@@ -26,10 +26,12 @@
 -- A pause (pause.lua) is not a state: tasks keep their states, and gateways cannot claim them.
 local later_rows = require('records.tasks.later_rows')
 local msgpack = require('msgpack')
+local shared_limits = require('records.tasks.shared_limits')
 local storage = require('records.tasks.storage')
 local task_clock = require('records.tasks.clock')
 local tracking = require('records.tasks.tracking')
 local uuid = require('uuid')
+local waits = require('records.tasks.waits')
 
 local queue = {}
 
@@ -52,9 +54,25 @@ local OVERHEAD_BYTES = 200
 -- Of memtx.memory, for a kind that declares no limit of bytes.
 local DEFAULT_MEMORY_SHARE = 1 / 8
 
+-- Returns the bytes that a kind may have while no other kind has tasks.
 ---@param limits TaskLimits
 function queue.get_max_bytes(limits)
     return limits.max_bytes or DEFAULT_MEMORY_SHARE * tonumber(box.cfg.memtx_memory)
+end
+
+-- Returns the bytes that the failed tasks of all kinds share. The queues share twice as much. A kind that declares more than the default
+-- may also share more.
+---@param limits TaskLimits
+function queue.get_shared_bytes(limits)
+    return math.max(queue.get_max_bytes(limits), DEFAULT_MEMORY_SHARE * tonumber(box.cfg.memtx_memory))
+end
+
+-- Returns the bytes that a kind may have beside the others.
+---@param limits TaskLimits
+local function get_max_shared_bytes(limits, bytes)
+    local totals = storage.get_totals()
+    local capacity = 2 * queue.get_shared_bytes(limits)
+    return shared_limits.get_limit({capacity = capacity, used = totals.queued_bytes, count = totals.kinds}, bytes)
 end
 
 -- True if a kind has reached one of its limits. Failed tasks have limits of their own: tasks/losses.lua.
@@ -62,7 +80,8 @@ end
 function queue.is_full(kind, limits)
     local counts = storage.read_kind(kind)
     local bytes = counts.bytes - storage.get_failed_bytes(counts)
-    return counts.rows - counts.failed >= limits.max_rows or bytes >= queue.get_max_bytes(limits)
+    local max_bytes = math.min(queue.get_max_bytes(limits), get_max_shared_bytes(limits, bytes))
+    return counts.rows - counts.failed >= limits.max_rows or bytes >= max_bytes
 end
 
 -- Returns the bytes that a task with this payload counts for.
@@ -170,6 +189,7 @@ end
 ---@param task Task
 function queue.complete(task)
     queue.remove(task, 'done')
+    waits.note(task.kind, nil)
     local payload = task.payload
     if payload.is_watched then
         local progress = payload.each and payload.each.progress

@@ -62,6 +62,9 @@ local EXTRAS = #KIND_FORMAT + 1
 -- Of LATER_ROWS: tasks/later_rows.lua. Its rows do not move with buckets.
 local LATER_ROW_FORMAT = {{'task_id', 'string'}, {'key', 'string'}, {'traversal', 'any', is_nullable = true}}
 
+-- For how long the totals of all kinds are used. Counting 400 kinds takes about a millisecond.
+local TOTALS_SECONDS = 0.1
+
 -- The space that has the trigger count_change().
 local counted_space
 local is_creating = false
@@ -136,6 +139,33 @@ function storage.get_failed_bytes(kind)
     return storage.get_extras(kind).failed_bytes or 0
 end
 
+---@class TaskTotals The sums of all kinds.
+---@field queued_bytes integer
+---@field failed_bytes integer
+---@field kinds integer
+---@field failed_kinds integer The kinds that have failed tasks.
+
+---@type TaskTotals?
+local totals
+local totals_counted_at = 0
+
+-- Between two counts, the trigger keeps the bytes up to date. It cannot see a rollback, so they can be off for a moment.
+---@return TaskTotals
+function storage.get_totals()
+    if totals ~= nil and fiber.clock() < totals_counted_at + TOTALS_SECONDS then
+        return totals
+    end
+    totals, totals_counted_at = {queued_bytes = 0, failed_bytes = 0, kinds = 0, failed_kinds = 0}, fiber.clock()
+    for _, kind in box.space[storage.KINDS]:pairs() do
+        local failed_bytes = storage.get_failed_bytes(kind)
+        totals.queued_bytes = totals.queued_bytes + kind.bytes - failed_bytes
+        totals.failed_bytes = totals.failed_bytes + failed_bytes
+        totals.kinds = totals.kinds + 1
+        totals.failed_kinds = totals.failed_kinds + (kind.failed > 0 and 1 or 0)
+    end
+    return totals
+end
+
 -- Returns what a task, or nil, adds to the rows, the bytes and the failed tasks of its kind.
 local function measure(task)
     if task == nil then
@@ -154,8 +184,13 @@ local function count_change(old, new)
     local rows, bytes, failed = measure(new)
     if rows ~= old_rows or bytes ~= old_bytes or failed ~= old_failed then
         local kind = storage.read_kind(task.kind)
+        local added_failed_bytes = failed * bytes - old_failed * old_bytes
         if kind.failed > 0 or failed > 0 then
-            storage.set_extra(task.kind, 'failed_bytes', storage.get_failed_bytes(kind) + failed * bytes - old_failed * old_bytes)
+            storage.set_extra(task.kind, 'failed_bytes', storage.get_failed_bytes(kind) + added_failed_bytes)
+        end
+        if totals ~= nil then
+            totals.queued_bytes = totals.queued_bytes + bytes - old_bytes - added_failed_bytes
+            totals.failed_bytes = totals.failed_bytes + added_failed_bytes
         end
         storage.update_kind(task.kind, {
             {'+', 'rows', rows - old_rows}, {'+', 'bytes', bytes - old_bytes}, {'+', 'failed', failed - old_failed},

@@ -11,6 +11,9 @@ local turns = require('records.write.turns')
 
 local modes = {}
 
+-- The position of the operation in the author of a write. For a task, that is the name of its kind.
+local AUTHOR_OPERATION = 2
+
 ---@class Write: SentWrite
 ---@field step table The parsed request (write/steps.lua).
 ---@field expires_at number On the monotonic clock.
@@ -119,21 +122,41 @@ local function apply_trial(write)
 end
 
 -- Raises the rejection, so that it is not stored as the outcome, and a retry can succeed.
-local function respect_backlogs(write)
-    local completed = write.request.tasks and write.request.tasks.completed
-    local is_bulk = modes.is_bulk(write.request)
-    local follows_from_change = completed ~= nil and completed.depth > 0
-    local rejection = (is_bulk or not follows_from_change) and backlogs.find_rejection(write.step.targets, is_bulk)
+---@param space_names table<string, true>
+local function respect_backlogs(write, space_names)
+    local is_by_task = write.request.tasks ~= nil and write.request.tasks.completed ~= nil
+    local writer = {is_bulk = modes.is_bulk(write.request), task = is_by_task and write.author and write.author[AUTHOR_OPERATION] or nil}
+    local rejection = backlogs.find_rejection(space_names, writer)
     if rejection then
         error(rejection, 0)
     end
 end
 
+local function list_spaces_of_new_rows(write)
+    local names = {}
+    for _, target in ipairs(write.step.targets) do
+        if target.is_new then
+            names[target.space.name] = true
+        end
+    end
+    return names
+end
+
 -- For the modes that change rows.
 local function committing(apply)
     return function(write)
-        respect_backlogs(write)
-        return turns.respect(write, apply)
+        local changed_spaces = not write.is_vinyl and backlogs.watch_transaction()
+        if not changed_spaces then
+            return turns.respect(write, apply)
+        end
+
+        -- An import that waits would otherwise use up generated ids with each attempt.
+        respect_backlogs(write, list_spaces_of_new_rows(write))
+        local reply = turns.respect(write, apply)
+        if reply.status == 'ok' then
+            respect_backlogs(write, changed_spaces)
+        end
+        return reply
     end
 end
 
