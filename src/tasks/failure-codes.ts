@@ -5,9 +5,10 @@ export const taskFailureCodes = {
     remedy: 'If retries fail too, raise `timeoutMs` or split the work.',
   },
   CONFLICT: {
-    cause: 'Another write has changed rows that a serializable task has read.',
+    cause:
+      'Other writes have changed what a serializable task has read, [in spite of its turn](busy-rows.md#tasks).',
     remedy:
-      "The task is retried. If this repeats, keep it below one second, or write with `increment` under `isolation: 'none'`.",
+      'A quick task is retried, and a slow one has failed. Move the slow work into a task of its own, or write with `increment`.',
   },
   GATEWAY_STOPPED: {
     cause: 'The gateway was stopped, and the attempt did not finish within `STOP_TIMEOUT_MS`.',

@@ -26,6 +26,17 @@ export class AttemptAbortedError extends Error {
   }
 }
 
+/** A slow task has lost to other writes again, and no turn can keep them away. */
+export class HopelessConflictError extends Error {
+  readonly code: TaskFailureCode = 'CONFLICT';
+
+  constructor(spaceName: string) {
+    super(
+      `The ${spaceName} that the task has read have changed again while it ran a second time. Other writes wait only until shortly before their deadline, and writes in Lua never wait. Move the slow work into a task of its own, or write with increment. Then retry this task`,
+    );
+  }
+}
+
 export const createTimeoutError = ({ name, timeoutMs }: TaskKind): Error =>
   new AttemptAbortedError('TIMEOUT', `${name} did not finish within ${timeoutMs} ms`);
 
@@ -37,7 +48,7 @@ export function describeFailure(thrown: unknown): TaskFailure {
   if (thrown instanceof ReadsChangedError)
     return {
       code: 'CONFLICT',
-      message: `Other writes kept changing the ${thrown.read.space.name} that the task has read. Keep the task below one second, give its searches isolation: 'none', or write with increment`,
+      message: `Other writes kept changing the ${thrown.read.space.name} that the task has read. Let it read fewer rows, or write with increment`,
     };
 
   const { code, extensions, name, cause } = asObject(thrown);
@@ -81,7 +92,7 @@ export function decideRetryTime(
   declaredMs: number,
   { hasRead }: { readonly hasRead: boolean },
 ): number {
-  if (error instanceof OperationError) return 0;
+  if (error instanceof OperationError || error instanceof HopelessConflictError) return 0;
   // Writes that were computed from rows can fit once these rows have changed.
   if (!hasRead && exceedsWriteLimit(error)) return 0;
   // A restart of the gateway or the backlog of another task is not the fault of this task, so even a task without retries runs again.

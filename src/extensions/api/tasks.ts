@@ -23,9 +23,9 @@ export interface TaskOptions<
   /** The spaces that the task can change. */
   readonly writes?: readonly Written[];
   /**
-   * With `serializable`, the function runs again at once if what it has read has changed, and the leader holds its rows meanwhile. The
-   * attempt fails with CONFLICT after 20 runs, or if a run takes more than a second. That is the default of a task that writes, unless
-   * config.yaml has `isolation: none`.
+   * With `serializable`, the function runs again at once if what it has read has changed, and other writes to these rows wait meanwhile.
+   * If a slow function loses even then, the task fails with CONFLICT. That is the default of a task that writes, unless config.yaml has
+   * `isolation: none`.
    */
   readonly isolation?: 'serializable' | 'none';
   /** With `false`, updates leave the fields with `on_update` as they are, as a backfill should. */

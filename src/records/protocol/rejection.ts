@@ -18,7 +18,13 @@ import {
 } from '../model/errors.js';
 import type { Space } from '../model/space.js';
 import { leaderMode } from '../query/read-mode.js';
-import { ReadsChangedError, TurnTakenError, createRowRead, toReadRowsKey } from '../query/read.js';
+import {
+  ReadsChangedError,
+  TaskReadsChangedError,
+  TurnTakenError,
+  createRowRead,
+  toReadRowsKey,
+} from '../query/read.js';
 import {
   isComputed,
   getReads,
@@ -63,6 +69,8 @@ const rejectionSchema = writeProblemSchema.extend({
   bucket: z.number().default(0),
   /** The key of the contended read, for TURN_TAKEN. */
   read: z.string().optional(),
+  /** For READS_CHANGED of a task. */
+  turn: z.object({ was_held: z.boolean(), is_granted: z.boolean() }).optional(),
   /** The name of the task, for TASK_QUEUE_FULL. */
   task: z.string().default(''),
   /** For TASK_QUEUE_FULL because of a backlog: how far the task has read the change log. */
@@ -96,6 +104,12 @@ export function toWriteError(reply: Reply, write: RejectedWrite): Error {
 
   if (rejection.code === 'READS_CHANGED') {
     const changedRead = getReads(write)[rejection.place ?? 0];
+    const { turn } = rejection;
+    if (changedRead !== undefined && turn !== undefined)
+      return new TaskReadsChangedError(changedRead.read, {
+        wasHeld: turn.was_held,
+        isGranted: turn.is_granted,
+      });
     if (changedRead !== undefined) return new ReadsChangedError(changedRead.read);
   }
   if (rejection.code === 'TURN_TAKEN') {

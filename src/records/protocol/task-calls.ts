@@ -204,6 +204,7 @@ interface QueueArguments extends AdminArguments {
   forget: ForwardingRecord;
   advance: AdvanceRequest;
   finish: { readonly id: string };
+  release_turn: { readonly id: string };
   find_log_end: DeclaredSpace;
   find_later_rows: LaterRowsRequest;
   release_later_rows: { readonly id: string };
@@ -223,6 +224,7 @@ const replySchemas = {
   forget: z.object({}),
   advance: z.object({ has_lease: z.boolean(), is_full: z.boolean().default(false) }),
   finish: z.object({}),
+  release_turn: z.object({}),
   find_log_end: z.object({ shard: z.string(), position: logPositionSchema.optional() }),
   find_later_rows: z.object({
     later: z.array(z.number()),

@@ -199,7 +199,18 @@ export class ReadsChangedError extends Error {
   }
 }
 
-/** Another gateway or a task has its turn on a read, so the commit was not even tried. */
+/** The reads of a task have changed, and it has asked for a turn: write/task_turns.lua. */
+export class TaskReadsChangedError extends ReadsChangedError {
+  /** `wasHeld` is true if the run has lost in spite of a turn, and `isGranted` if the next turn has begun. */
+  readonly turn: { readonly wasHeld: boolean; readonly isGranted: boolean };
+
+  constructor(read: Read, turn: TaskReadsChangedError['turn']) {
+    super(read);
+    this.turn = turn;
+  }
+}
+
+/** Another gateway has its turn on a read, so the commit was not even tried. */
 export class TurnTakenError extends ReadsChangedError {}
 
 /** Collects the reads on which a write depends. */

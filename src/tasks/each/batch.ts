@@ -10,15 +10,14 @@ import { getNewRowValues, maxSequenceSteps, type WriteStep } from '../../records
 import { findBucketForRead, findBucketForStep } from '../../records/store/sharded/row-buckets.js';
 import type { BucketRouter } from '../../shards/bucket-router.js';
 import type { TaskWork } from '../task-call.js';
+import type { TimedWork } from '../task-turn.js';
 import { createFilterCheck, type FilterCheck } from './filter-checks.js';
 import { createReadOfRow } from './row-call.js';
 import type { KeyedRow, RowSource } from './row-source.js';
 import { WrittenRows } from './written-rows.js';
 
 /** What the function has asked for, for one row. */
-export interface RowWork extends KeyedRow {
-  readonly work: TaskWork;
-}
+export interface RowWork extends KeyedRow, TimedWork {}
 
 /** A quarter of what the rows of one write may have. */
 export const maxBatchBytes = 512 * 1024;

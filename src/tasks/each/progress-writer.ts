@@ -12,12 +12,10 @@ import { sendDespiteBacklog } from '../backlog-wait.js';
 import { isInterruption } from '../failures.js';
 import { noteForwarding } from '../forwarded.js';
 import { type AttemptContext, commitTask, type TaskWork } from '../task-call.js';
+import type { CommitOutcome } from '../task-turn.js';
 import { countAsRefused } from './position.js';
 
 type NextProgress = Omit<TaskProgress, 'version'>;
-/** A batch is applied except for the rows that a rule has refused, or the error says why nothing was applied. */
-export type BatchOutcome = { readonly refusedRows: number } | { readonly error: unknown };
-
 interface ForwardedBatch {
   readonly attempt: number;
   readonly batch: number;
@@ -71,7 +69,7 @@ export class ProgressWriter {
   }
 
   /** Commits the work and the progress together. With `batchRows`, a rule refuses only single rows. */
-  async commit(work: TaskWork, next: NextProgress, batchRows?: readonly BatchRow[]): Promise<BatchOutcome> {
+  async commit(work: TaskWork, next: NextProgress, batchRows?: readonly BatchRow[]): Promise<CommitOutcome> {
     const { attempt, bucket } = this.#context.task;
     this.#batchCount += 1;
     const part = { batch: this.#batchCount, progress: { ...next, version: this.#nextVersion } };
@@ -91,7 +89,7 @@ export class ProgressWriter {
   async #send(
     work: TaskWork,
     completion: Omit<TaskCompletion, 'id' | 'attempt' | 'depth'>,
-  ): Promise<BatchOutcome> {
+  ): Promise<CommitOutcome> {
     try {
       const commit = () => commitTask(this.#context, work, completion);
       return { refusedRows: await sendDespiteBacklog(commit, this.#context) };
@@ -106,7 +104,7 @@ export class ProgressWriter {
     work: TaskWork,
     forwarded: ForwardedBatch,
     batchRows: readonly BatchRow[] | undefined,
-  ): Promise<BatchOutcome> {
+  ): Promise<CommitOutcome> {
     const { queue, task } = this.#context;
     const { batch, bucket } = forwarded;
     // `is_applied` stays false, because it would mean that the whole task is complete.
@@ -118,7 +116,7 @@ export class ProgressWriter {
   }
 
   /** Resolves to null if the batch is not applied. It then never will be. */
-  async #confirmIfApplied(forwarded: ForwardedBatch): Promise<BatchOutcome | null> {
+  async #confirmIfApplied(forwarded: ForwardedBatch): Promise<CommitOutcome | null> {
     const { queue, task } = this.#context;
     const { attempt, batch, bucket } = forwarded;
     const reply = await queue.callBucket({ bucket }, 'resolve', { id: task.id, attempt, batch, bucket });

@@ -4,10 +4,11 @@ import { readRowId } from '../../records/model/row.js';
 import { ReadsChangedError, type Read } from '../../records/query/read.js';
 import { type BatchRow, TaskQueueFullError } from '../../records/query/tasks.js';
 import { AttemptAbortedError, decideRowRetryTime, describeFailure } from '../failures.js';
-import type { AttemptContext } from '../task-call.js';
+import type { AttemptContext, TaskWork } from '../task-call.js';
+import { type CommitOutcome, TaskTurn } from '../task-turn.js';
 import { Batch, groupByShard, joinWork, maxBatchBytes, type RowWork } from './batch.js';
 import type { Position } from './position.js';
-import type { BatchOutcome, ProgressWriter } from './progress-writer.js';
+import type { ProgressWriter } from './progress-writer.js';
 import { deriveRowTaskId } from './row-call.js';
 import type { KeyedRow, RowKey, RowSource } from './row-source.js';
 
@@ -45,6 +46,10 @@ export class Settlement {
   readonly #scope: TraversalScope;
   readonly #failed: FailedRow[] = [];
   readonly #failedCalls = new Map<RowKey, number>();
+  /** The work of the open rows that have lost a conflict. */
+  readonly #lostWork = new Map<RowKey, RowWork>();
+  /** Set during `withTurn`. */
+  #turn: TaskTurn | undefined;
   #batch: Batch;
   /** Each flush follows the last. So a rejection ends the attempt, even if the project's code has caught it. */
   #lastFlush = Promise.resolve();
@@ -67,6 +72,30 @@ export class Settlement {
 
   countFailedCalls(key: RowKey): number {
     return this.#failedCalls.get(key) ?? 0;
+  }
+
+  hasLostConflict(key: RowKey): boolean {
+    return this.#lostWork.has(key);
+  }
+
+  /**
+   * Lets `settle` call the function for one row, and commit alone, while the leader holds what the row has lost. A batch asks for no turn,
+   * because its rows run again only later. So the lost work is first sent once more, which asks for the turn.
+   */
+  async withTurn(key: RowKey, settle: () => Promise<void>): Promise<void> {
+    await this.flush();
+    const turn = new TaskTurn(this.#scope.context);
+    this.#turn = turn;
+    try {
+      const lost = this.#lostWork.get(key);
+      if (lost !== undefined) await this.addWork(lost);
+      await this.flush();
+      await settle();
+    } finally {
+      this.#turn = undefined;
+      this.#lostWork.delete(key);
+      await turn.release();
+    }
   }
 
   /** Resolves when a read would see the writes of all earlier rows. */
@@ -129,19 +158,23 @@ export class Settlement {
         size = Math.ceil(part.length / 2);
         continue;
       }
+      if ('error' in outcome && outcome.error instanceof ReadsChangedError)
+        this.#lostWork.set(remaining[0].key, remaining[0]);
       if ('error' in outcome) await this.#handleRefusal({ ...remaining[0], ...outcome });
       else size *= 2;
       remaining = remaining.slice(part.length);
     }
   }
 
-  async #commitPart(rows: readonly RowWork[]): Promise<BatchOutcome> {
+  async #commitPart(rows: readonly RowWork[]): Promise<CommitOutcome> {
     const { context, source, position, writer } = this.#scope;
     const settled = { done: rows.map(({ key }) => key) };
     const work = joinWork(rows, { kind: context.kind, source, spaces: context.spaces });
     const isSeparable = context.caller !== undefined && rows.length > 1;
     const batchRows = isSeparable ? rows.map(toBatchRow) : undefined;
-    const outcome = await writer.commit(work, position.encodeWith(settled), batchRows);
+    const send = (sent: TaskWork) => writer.commit(sent, position.encodeWith(settled), batchRows);
+    const durationMs = rows[0]?.durationMs ?? 0;
+    const outcome = await (this.#turn?.commit({ work, durationMs }, send) ?? send(work));
     if ('refusedRows' in outcome) position.settle(settled, outcome.refusedRows);
     return outcome;
   }

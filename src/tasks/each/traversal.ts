@@ -19,7 +19,7 @@ import { WrittenRows } from './written-rows.js';
  *
  *   state of a row   meaning                                            next
  *   ahead            it follows the position (position.ts)              open, when its function is called
- *   open             its writes are not committed                       done or set aside. After a conflict, the function runs again
+ *   open             its writes are not committed                       done or set aside. After a conflict, it runs again in a turn
  *   done             its writes have committed with the new position
  *   set aside        it has failed, and is an ordinary task of its own  as in records/tasks/queue.lua
  *
@@ -74,7 +74,7 @@ class Slice {
         position.after !== position.last && position.open.size === this.#settlement.batchedRows.length;
       await (canGoOn ? this.#visitPage() : this.#settleOpenRows());
     }
-    await this.#settlement.flush();
+    await this.#settleOpenRows();
   }
 
   get #isOver(): boolean {
@@ -117,7 +117,9 @@ class Slice {
   async #settleOpenRows(): Promise<void> {
     await this.#settlement.flush();
     for (const key of this.#scope.position.open) {
-      if (!this.#isOver) await this.#settleAlone(key);
+      // The next attempt would not know what a row has lost, and could not ask for a turn before its call.
+      if (!this.#isOver || this.#settlement.hasLostConflict(key))
+        await this.#settlement.withTurn(key, () => this.#settleAlone(key));
     }
   }
 
@@ -145,6 +147,8 @@ class Slice {
 
   /** Resolves to null if the function has failed. */
   async #visit(entry: KeyedRow): Promise<TaskWork | null> {
+    const { clock } = this.#scope.context;
+    const calledAt = clock.now();
     let work: TaskWork;
     try {
       work = await this.#call(entry);
@@ -153,7 +157,12 @@ class Slice {
       this.#settlement.addFailure({ ...entry, error });
       return null;
     }
-    await this.#settlement.addWork({ key: entry.key, row: entry.row, work });
+    await this.#settlement.addWork({
+      key: entry.key,
+      row: entry.row,
+      work,
+      durationMs: clock.now() - calledAt,
+    });
     return work;
   }
 

@@ -1,4 +1,5 @@
--- The rows that a turn holds (write/turns.lua). Tells whether a write changes the held fields of such a row, however it finds the row.
+-- The rows that a turn holds (write/turns.lua, write/task_turns.lua). Tells whether a write changes the held fields of such a row, however
+-- it finds the row.
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local field_values = require('records.constraints.field_values')
@@ -18,7 +19,9 @@ local held_rows = {}
 ---@class RowHolder
 ---@field rows HeldRows
 
----@type table<integer, {holders: RowHolder[], disturbed: RowHolder?}> By the id of the fiber that applies a write.
+---@alias RowWatch {holders: RowHolder[], disturbed: table<RowHolder, boolean>, outer: RowWatch?}
+
+---@type table<integer, RowWatch> By the id of the fiber that applies a write.
 local watches = {}
 local watch_count = 0
 
@@ -72,28 +75,37 @@ local function is_disturbed(holder, space, row, changed)
     return changed == nil or field_values.has_any_changed(fields, changed, row)
 end
 
+---@param first HeldRows
+---@param second HeldRows
+function held_rows.have_common_row(first, second)
+    for space_name, fields_by_key in pairs(first) do
+        for key in pairs(second[space_name] and fields_by_key or {}) do
+            if second[space_name][key] ~= nil then
+                return true
+            end
+        end
+    end
+    return false
+end
+
 --- Must be called for each stored row that a write updates or removes. `changed` is nil for a removal.
 function held_rows.note_change(space, row, changed)
     local watch = watch_count > 0 and watches[fiber.id()]
-    if not watch or watch.disturbed ~= nil then
-        return
-    end
-    for _, holder in ipairs(watch.holders) do
-        if is_disturbed(holder, space, row, changed) then
-            watch.disturbed = holder
-            return
+    while watch do
+        for _, holder in ipairs(watch.holders) do
+            watch.disturbed[holder] = watch.disturbed[holder] or is_disturbed(holder, space, row, changed)
         end
+        watch = watch.outer
     end
 end
 
---- Returns the result of `apply(write)`, and a holder whose rows that has changed, if any.
----@generic Holder: RowHolder
----@param holders Holder[]
----@return table, Holder?
+--- Returns the result of `apply(write)`, and for each holder whether that has changed its rows. `apply` can watch further holders.
+---@param holders RowHolder[]
+---@return table, table<RowHolder, boolean>
 function held_rows.watch(holders, apply, write)
-    local watch = {holders = holders}
+    local watch = {holders = holders, disturbed = {}, outer = watches[fiber.id()]}
     local function end_watch()
-        watches[fiber.id()] = nil
+        watches[fiber.id()] = watch.outer
         watch_count = watch_count - 1
     end
     watches[fiber.id()] = watch

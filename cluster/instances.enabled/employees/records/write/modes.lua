@@ -5,6 +5,7 @@ local dry_runs = require('records.write.dry_runs')
 local given_ids = require('records.write.given_ids')
 local repeated_reads = require('records.write.repeated_reads')
 local steps = require('records.write.steps')
+local task_turns = require('records.write.task_turns')
 local tasks_in_write = require('records.tasks.in_write')
 local transactions = require('records.write.transactions')
 local turns = require('records.write.turns')
@@ -19,6 +20,8 @@ local AUTHOR_OPERATION = 2
 ---@field expires_at number On the monotonic clock.
 ---@field is_vinyl boolean
 ---@field given_ids table write/given_ids.lua.
+---@field turn WantedTurn? Of a mutation or a route.
+---@field task_turn WantedTurn? Of a task.
 ---@field apply fun(): table Does the work of the mode.
 ---@field new_ids any[]? Set by write/dry_runs.lua if the steps have got these ids.
 ---@field time_left number? Seconds from the start of the current attempt until the deadline.
@@ -144,15 +147,19 @@ end
 
 -- For the modes that change rows.
 local function committing(apply)
+    local function apply_in_turn(write)
+        return turns.respect(write, apply)
+    end
+
     return function(write)
         local changed_spaces = not write.is_vinyl and backlogs.watch_transaction()
         if not changed_spaces then
-            return turns.respect(write, apply)
+            return task_turns.respect(write, apply_in_turn)
         end
 
         -- An import that waits would otherwise use up generated ids with each attempt.
         respect_backlogs(write, list_spaces_of_new_rows(write))
-        local reply = turns.respect(write, apply)
+        local reply = task_turns.respect(write, apply_in_turn)
         if reply.status == 'ok' then
             respect_backlogs(write, changed_spaces)
         end

@@ -85,6 +85,20 @@ local function has_same_result(read, answer, used)
     return used_fields.are_unchanged(used, answer.rows, answer.columns)
 end
 
+--- Returns a string that changes exactly if a read would no longer pass its verification, or nil if the read is impossible in `scope`.
+---@param scope ReadScope
+---@param used UsedFields?
+---@return string?
+function repeated_reads.summarize(read, scope, used)
+    local answer = repeated_reads.answer(read, scope)
+    if answer == nil then
+        return nil
+    elseif used == nil then
+        return tostring(answer.result)
+    end
+    return used_fields.encode(used, answer.rows, read.request.select == nil and answer.columns or nil)
+end
+
 -- True if a read asks for one row by its id, and for nothing else.
 local function is_plain_row_read(read)
     for key in pairs(read.request) do

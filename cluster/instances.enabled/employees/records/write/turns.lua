@@ -9,7 +9,7 @@
 -- If a call loses a claimed read in spite of its turn, the other writer has no turn, or finds the row in another way. The next turn of that
 -- call then holds the rows of all its reads. A write that would change their used fields is rolled back, and waits: write/turn_waits.lua.
 --
--- Turns only prevent starvation. They need not survive a failover.
+-- Turns only prevent starvation. They need not survive a failover. Tasks have turns of their own: write/task_turns.lua.
 local announcements = require('records.write.announcements')
 local clock = require('clock')
 local fiber = require('fiber')
@@ -82,12 +82,18 @@ local function find_invalidated_read(writer, reader)
     return nil
 end
 
+--- True if the commit of one call makes the other run again.
+---@param first WantedTurn
+---@param second WantedTurn
+function turns.exclude_each_other(first, second)
+    return find_invalidated_read(first, second) ~= nil or find_invalidated_read(second, first) ~= nil
+end
+
 local function must_wait(position)
     local wanted = queue[position].wanted
     for earlier_position = 1, position - 1 do
         local earlier = queue[earlier_position].wanted
-        local exclude_each_other = find_invalidated_read(wanted, earlier) or find_invalidated_read(earlier, wanted)
-        if exclude_each_other and earlier.gateway ~= wanted.gateway then
+        if turns.exclude_each_other(wanted, earlier) and earlier.gateway ~= wanted.gateway then
             return true
         end
     end
@@ -123,7 +129,7 @@ end
 
 ---@param wanted WantedTurn
 ---@param read string
-local function is_claimed(wanted, read)
+function turns.is_claimed(wanted, read)
     for _, claim in ipairs(wanted.claims) do
         if claim.read == read then
             return true
@@ -136,9 +142,9 @@ end
 ---@param write Write
 ---@return HeldRows?
 local function choose_held_rows(write, reply)
-    local wanted = write.request.turn
+    local wanted = write.turn
     local lost = wanted.rows ~= nil and reply.code == 'READS_CHANGED' and wanted.rows[reply.place + 1]
-    if lost and is_claimed(wanted, lost.read) then
+    if lost and turns.is_claimed(wanted, lost.read) then
         return held_rows.parse(wanted.rows, write.step.catalog)
     end
     return nil
@@ -166,7 +172,7 @@ end
 ---@param write Write
 ---@param rows HeldRows?
 local function wait_for_turn(write, rows)
-    local wanted = write.request.turn
+    local wanted = write.turn
     local turn = {request_id = write.id, wanted = wanted, rows = rows, expires_at = write.expires_at}
     table.insert(queue, turn)
     advance()
@@ -190,7 +196,7 @@ end
 ---@param write Write
 ---@param turn Turn
 local function uses_turn(write, turn)
-    local wanted = write.request.turn
+    local wanted = write.turn
     if turn.ends_at == nil or turn.wanted.gateway ~= wanted.gateway then
         return false
     end
@@ -200,7 +206,7 @@ end
 --- Raises TURN_TAKEN if the write would make a call of another gateway run again during its turn. That is not stored as the outcome.
 ---@param write Write
 function turns.check(write)
-    local wanted = write.request.turn
+    local wanted = write.turn
     if wanted == nil then
         return
     end
@@ -222,7 +228,7 @@ local function is_ordered_by_gateway(wanted, turn)
         return false
     end
     for _, rows in ipairs(turn.wanted.rows) do
-        if is_claimed(wanted, rows.read) then
+        if turns.is_claimed(wanted, rows.read) then
             return true
         end
     end
@@ -235,7 +241,7 @@ end
 ---@return Turn[]
 local function list_holders(write)
     local now = clock.monotonic()
-    local wanted = write.request.turn
+    local wanted = write.turn
     local holders = {}
     for _, turn in ipairs(queue) do
         if wanted ~= nil and uses_turn(write, turn) then
@@ -273,7 +279,9 @@ function turns.respect(write, apply)
     refuse_while_held(write, turn_waits.find_turn(write))
     local reply, disturbed = held_rows.watch(holders, apply, write)
     if reply.status == 'ok' then
-        refuse_while_held(write, disturbed)
+        for _, turn in ipairs(holders) do
+            refuse_while_held(write, disturbed[turn] and turn or nil)
+        end
     end
     return reply
 end
@@ -291,7 +299,7 @@ function turns.finish(write, reply)
     if is_final then
         turn_waits.forget(write.id)
     end
-    local wanted = write.request.turn
+    local wanted = write.turn
     if wanted == nil then
         return
     end

@@ -38,4 +38,17 @@ function used_fields.are_unchanged(used, rows, columns)
     return true
 end
 
+--- Encodes the present values of the used fields. `rows` and `columns` are as above.
+---@param used UsedFields
+---@return string
+function used_fields.encode(used, rows, columns)
+    local encoded = {}
+    for _, row in ipairs(rows) do
+        for _, position in ipairs(used.positions) do
+            table.insert(encoded, msgpack.encode(row[columns and columns[position] or position]))
+        end
+    end
+    return table.concat(encoded)
+end
+
 return used_fields

@@ -25,6 +25,7 @@ local reserved_ids = require('records.write.reserved_ids')
 local spaces = require('records.catalog.spaces')
 local steps = require('records.write.steps')
 local task_storage = require('records.tasks.storage')
+local task_turns = require('records.write.task_turns')
 local tasks_in_write = require('records.tasks.in_write')
 local transactions = require('records.write.transactions')
 local translation = require('records.write.translation')
@@ -210,12 +211,18 @@ local function serve(request)
         can_be_forwarded = request.dry_run ~= nil or tasks ~= nil and tasks.completed ~= nil and not tasks.completed.is_forwarded,
         targets = buckets.is_on() and targets,
     }
+    if tasks ~= nil and tasks.completed ~= nil then
+        write.task_turn = request.turn
+    elseif request.turn ~= nil then
+        write.turn = request.turn
+    end
     function write.apply()
         reserved_ids.mark(chosen_ids)
         return mode.apply(write)
     end
     local reply = write.targets and placement.run(request, write, mode.run, attempts.find_stored_reply) or mode.run(write)
     turns.finish(write, reply)
+    task_turns.finish(write, reply)
     if reply.status == 'not_applied' and reply.code == 'NODE_FAILURE' and binding.schema_version() ~= schema_version then
         -- The write has waited since it was parsed, and a rebuild can have replaced its indexes.
         return not_applied('TRY_AGAIN', SCHEMA_CHANGED)
