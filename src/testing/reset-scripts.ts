@@ -45,7 +45,17 @@ local function apply_in_batches(rows, apply)
 end
 `;
 
-/** Copies all rows, and the two system spaces that decide which ids are generated next. */
+const clearHistory = `
+local log = require('records.changes.log')
+if log.index() ~= nil then
+    box.begin({is_sync = leadership.has_synchronous_spaces() or nil})
+    for name in log.names() do
+        require('records.changes.history').clear(name)
+    end
+    leadership.commit()
+end`;
+
+/** Copies all rows, and the two system spaces that decide which ids are generated next. The first test gets an empty history too. */
 export const saveRowsScript = `${sharedDefinitions}
 local copies = require('records.storage.internal_spaces').create(COPIES)
 copies:create_index('id', {parts = {{1, 'unsigned'}, {2, 'unsigned'}}})
@@ -57,9 +67,10 @@ for _, space in ipairs({box.space._sequence_data, box.space._schema, unpack(spac
         local prepend_key_fields = {{'!', 1, serial_number}, {'!', 1, space.id}}
         copies:insert(box.tuple.new(row):update(prepend_key_fields))
     end)
-end`;
+end
+${clearHistory}`;
 
-/** Replaces all rows with the saved copies, and restores the ids that are generated next. */
+/** Replaces all rows with the saved copies, restores the ids that are generated next, and empties the history. */
 export const restoreRowsScript = `${sharedDefinitions}
 local function read_saved_rows(space)
     local remove_key_fields = {{'#', 1, 2}}
@@ -99,4 +110,5 @@ apply_in_batches(read_saved_rows(box.space._schema), function(entry)
     if key:endswith('_sequence') then
         box.space._schema:replace(entry)
     end
-end)`;
+end)
+${clearHistory}`;

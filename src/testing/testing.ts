@@ -58,7 +58,7 @@ export interface TestGateway {
   /** Returns a client that acts as a user, as an anonymous `visitor`, or with `unrestricted` access. */
   as(user: TestUser | 'visitor' | 'unrestricted'): TestClient;
   /**
-   * Restores the rows, the id sequences and the clock to their state after the start. Forgets tasks and idempotency keys,
+   * Restores the rows, the id sequences and the clock to their state after the start. Forgets the history, tasks and idempotency keys,
    * and invalidates bookmarks. Subscriptions stay open, and the variables of the project's code keep their values.
    */
   reset(): Promise<void>;

@@ -115,6 +115,16 @@ export class CascadedRows {
     }
   }
 
+  /**
+   * Lists the fields that can have the id of a row of `target` in their history. A field of the primary or the sharding key is left out,
+   * because it identifies its row. Such a row has been removed, so `listOtherReferrers` names it.
+   */
+  listErasableReferences(target: Space): readonly Reference[] {
+    return listReferences(target, this.#job.context.spaces).filter(
+      ({ space, field }) => !field.isKey && space.shardingKey?.includes(field) !== true,
+    );
+  }
+
   /** Resolves to the ids of the other removed rows that referred to a collected row, by their space. */
   async listOtherReferrers(): Promise<ReadonlyMap<Space, ReadonlySet<string>>> {
     const idsBySpace = new Map<Space, Set<string>>();

@@ -61,7 +61,7 @@ interface UndoRequest {
     /** For each field that gets a former value, the number of the change that has replaced that value. */
     readonly sources: Readonly<Record<string, number>>;
     /** `first` and `sources` of an earlier commit of the same undo, which has written this row. */
-    readonly applied:
+    readonly applied?:
       { readonly first: number; readonly sources: Readonly<Record<string, number>> } | undefined;
     /** What other shards know about the keys and references of the row. Undefined without sharding. */
     readonly finding: StepFinding | undefined;
@@ -163,6 +163,11 @@ export const stepTable = {
   'erasure.find_referrers': {
     arguments: takes<ErasureRequest & { referrer: { space: string; field: string } }>(),
     result: z.array(z.array(z.string())),
+  },
+  /** Returns the number of the logged changes that have lost a reference to one of the rows. */
+  'erasure.erase_references': {
+    arguments: takes<ErasureRequest & { referrer: { space: string; field: string } }>(),
+    result: z.number(),
   },
   /** Returns the numbers of erased changes, of erased results that were stored for idempotency keys, and of tasks that had the rows. */
   'erasure.erase': {

@@ -67,7 +67,7 @@ export const historyCommands: CommandDefinitions = {
   erase: {
     summary: 'Erase the remaining copies of removed rows',
     details:
-      'The copies are in the change log, in the stored results of writes and in tasks. They are erased immediately and permanently, together with those of the rows that a cascade has removed.',
+      'The copies are in the change log, in the stored results of writes and in tasks. They are erased immediately and permanently, together with those of the rows that a cascade has removed. The history of other rows loses the erased ids.',
     operands: {
       '<space>': 'The name of the space',
       '<id...>': 'The removed rows. Write -- before ids that begin with a dash',

@@ -31,9 +31,11 @@ export function runEraseCommand(args: CommandArguments, { signal }: Shutdown): P
     const erased = new CascadedRows(job, session.nodes);
     async function findAndErase() {
       await erased.collect(ids);
-      return eraseCopies(erased, session);
+      // The warnings need the references that the erasure removes.
+      const warnings = await warnOfRemainingRows(erased, ids);
+      return { ...(await eraseCopies(erased, session)), warnings };
     }
-    const { changes, results, tasks, isRepeated } = await terminal.showProgress(
+    const { changes, results, tasks, references, warnings, isRepeated } = await terminal.showProgress(
       'Erasing',
       whileBucketsStay(findAndErase, session),
     );
@@ -44,16 +46,17 @@ export function runEraseCommand(args: CommandArguments, { signal }: Shutdown): P
       terminal.say(
         `Erased the rows in ${formatPlainQuantity(tasks, 'task')}, except for their ids. These tasks no longer learn the author`,
       );
+    if (references > 0)
+      terminal.say(`Removed the erased ids from ${formatPlainQuantity(references, 'change')} of other rows`);
     if (isRepeated)
       terminal.say(
         'The erasure is complete. It was interrupted and repeated, so these numbers can be too low',
       );
-    else if (changes + results + tasks === 0)
+    else if (changes + results + tasks + references === 0)
       terminal.say('No copy was found. If these rows were not erased before, check the space and the ids');
 
     for (const line of describeCascade(erased, ids)) terminal.say(line);
-    for (const warning of await warnOfRemainingRows(erased, ids))
-      terminal.say(terminal.paint('yellow', warning));
+    for (const warning of warnings) terminal.say(terminal.paint('yellow', warning));
     terminal.say('The files of the nodes and backups keep their copies for longer: docs/erasure.md');
     return exitCodes.success;
   });
@@ -99,9 +102,9 @@ function buildRequest(space: Space, rows: readonly ErasedRow[]) {
   };
 }
 
-/** Erases on the leader of each shard. Resolves to the numbers of erased changes, stored results and tasks. */
+/** Erases on the leader of each shard. Resolves to the numbers of erased changes, stored results, tasks and references. */
 async function eraseCopies(erased: CascadedRows, { nodes }: OperatorSession) {
-  const total = { changes: 0, results: 0, tasks: 0, isRepeated: false };
+  const total = { changes: 0, results: 0, tasks: 0, references: 0, isRepeated: false };
   // The farthest rows come first. If the command is interrupted, its repetition finds the rest through the nearer rows.
   for (const { space, rows } of erased.bySpace.toReversed()) {
     const request = buildRequest(space, rows);
@@ -111,6 +114,15 @@ async function eraseCopies(erased: CascadedRows, { nodes }: OperatorSession) {
       total.results += result.results;
       total.tasks += result.tasks;
       total.isRepeated ||= isRepeated;
+    }
+
+    // These references lead to no row that is still to be erased, because such rows were farther.
+    for (const { space: referring, field } of erased.listErasableReferences(space)) {
+      const referrer = { space: referring.name, field: field.name };
+      const replies = nodes.shards.all.map((shard) =>
+        nodes.runOnLeader(shard, 'erasure.erase_references', { ...request, referrer }),
+      );
+      for (const { result } of await Promise.all(replies)) total.references += result;
     }
   }
   return total;

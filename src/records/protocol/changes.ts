@@ -55,6 +55,8 @@ export interface AuthoredLogEntry extends ChangeLogEntry {
   readonly isPartial: boolean;
   /** True if this entry is in the chain by which the log notices such a loss: changes/chains.lua. */
   readonly isInChain: boolean;
+  /** The name of a field that this update has changed, and in which `erase` has removed an id. */
+  readonly erasedField: string | undefined;
 }
 
 /** A part of a change log: consecutive entries, of which the first directly follows the position `start`. */
@@ -124,6 +126,7 @@ const entryColumns = {
   subject: 7,
   operation: 8,
   earlierSpace: 10,
+  erasedField: 13,
 } as const;
 
 /** A transaction id is `<time in microseconds>-<transaction number>`, both in base 36. */
@@ -259,7 +262,8 @@ function addTransactionAndAuthor(
   const operation = values[entryColumns.operation];
   const author = typeof subject === 'string' ? { subject, operation: String(operation) } : null;
   const isInChain = values[entryColumns.earlierSpace] != null;
-  return Object.assign(entry, { transaction, transactionNumber, author, isInChain });
+  const erasedField = z.string().optional().parse(values[entryColumns.erasedField]);
+  return Object.assign(entry, { transaction, transactionNumber, author, isInChain, erasedField });
 }
 
 /** Returns the time, in microseconds, and the number that make up a transaction id. Returns null for any other string. */

@@ -61,7 +61,12 @@ test('clients have their identities, errors explain themselves, and the project 
   expect(await readdir(project, { recursive: true })).toEqual(before);
 });
 
-test('reset restores rows and ids and forgets keys, on each of several leaders', async () => {
+async function countChanges(gateway: TestGateway): Promise<number> {
+  const data = await gateway.as('unrestricted').request('{ employeeHistory { nodes { kind } } }');
+  return Object(data).employeeHistory.nodes.length;
+}
+
+test('reset restores rows and ids and forgets keys and the history, on each of several leaders', async () => {
   const migration = `return function()
     box.space.employees:replace({2, 'Migrated', 'Developer', 1})
     local rates = box.schema.space.create('rates', {if_not_exists = true, format = {{'id', 'unsigned'}, {'rate', 'double'}}})
@@ -83,7 +88,9 @@ test('reset restores rows and ids and forgets keys, on each of several leaders',
     await admin.request(`mutation {
       addEmployee(input: { id: 4, name: "X", position: "X", salary: 1 }) { bookmark }
       removeEmployees(input: { employees: [{ id: 1 }, { id: 4 }] }) { bookmark } }`);
+    expect(await countChanges(gateway)).toBe(4);
     await gateway.reset();
+    expect(await countChanges(gateway)).toBe(0);
   }
   await admin.request(hire, { name: 'E' });
   expect(await admin.request(hire, { name: 'F' })).toEqual({ addEmployee: { employee: { id: '4' } } });
@@ -122,7 +129,7 @@ test('each shard is reset, and can lose its leader', needs('Tarantool 3'), async
   expect(await gateway.killLeader('shard-b')).toMatch(/^b/);
   expect(await readNames(gateway)).toHaveLength(18);
   await gateway.reset();
-  expect(await readNames(gateway)).toEqual(firstNames);
+  expect([await readNames(gateway), await countChanges(gateway)]).toEqual([firstNames, 0]);
 });
 
 const existing: Adjust = (config) => {

@@ -97,8 +97,8 @@ export class CallerView {
     else this.#hiddenFieldsByVisibleRow.delete(row);
   }
 
-  /** Returns what an entry does to the caller's filtered list of rows, or null if the caller sees no change. */
-  classify({ previous, row }: ChangeLogEntry): ChangeVariant | null {
+  /** Returns what an entry does to the caller's filtered list of rows, or null if the caller sees no change. `erasedField` counts as changed. */
+  classify({ previous, row }: ChangeLogEntry, erasedField?: string): ChangeVariant | null {
     const before = this.#isListed(previous) ? previous : null;
     const after = this.#isListed(row) ? row : null;
     if (before === null) return after === null ? null : 'ADDED';
@@ -109,6 +109,7 @@ export class CallerView {
     }
 
     const differs = (field: SpaceField) =>
+      (field.name === erasedField && this.#findHiddenFields(after)?.includes(field) !== true) ||
       !isDeepStrictEqual(this.#readVisibleValue(before, field), this.#readVisibleValue(after, field));
     return this.#permittedFields.some(differs) ? 'UPDATED' : null;
   }

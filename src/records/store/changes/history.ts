@@ -163,7 +163,7 @@ function findReach(logs: readonly ShardLog[], rules: PastRules): LogCoverage {
 
 /** Returns null if the entry changes nothing that the caller sees. */
 function toPastChange(entry: AuthoredLogEntry, shard: string, view: CallerView): VisiblePastChange | null {
-  const variant = view.classify(entry);
+  const variant = view.classify(entry, entry.erasedField);
   if (variant === null) return null;
 
   const kind = variant === 'GONE' ? 'REMOVED' : variant;

@@ -106,6 +106,29 @@ test('the rows of a cascade are erased at each depth, and no others', async () =
   expect(await countChanges('invoiceHistory', 1)).toBe(2);
 });
 
+test('the other rows lose the erased id in their history and their tasks, and nothing else', async () => {
+  const versions = '{ customerId text }';
+  const { invoiceHistory } = await send(
+    'ann',
+    `{ invoiceHistory(id: 1) { nodes { before ${versions} after ${versions} } } }`,
+  );
+  const invoice = { customerId: null, text: 'Kept' };
+  expect(invoiceHistory.nodes).toEqual([
+    { before: invoice, after: invoice },
+    { before: null, after: invoice },
+  ]);
+
+  const { output } = await command('history addresses 100');
+  expect(output).toMatch(/removed 100 .*: "?2.*\n.*\n.*null -> "?2.*\n.*\n.*added 100 .*Moved/);
+  const listReferences = `return box.space['records.tasks']:pairs():map(function(task) return task.payload.change end)
+    :map(function(change) return change.after ~= nil and change.after or change.before end)
+    :grep(function(row) return row[1] == 100 end):map(function(row) return tostring(tonumber(row[2])) end):totable()`;
+  const readReferences = async () =>
+    [await cluster().evaluate('shard-a', listReferences)].flat().map(String).toSorted();
+  await waitFor('the tasks exist', async () => (await readReferences()).length === 3);
+  expect(await readReferences()).toEqual(['2', '2', 'nil']);
+});
+
 test('a row that has got the id of a removed row keeps its history', async () => {
   for (const id of [3, 4]) await addCustomer(id);
   await write('updateCustomer', 'id: 3, ends: "2020-01-01T00:00:00Z"');

@@ -197,7 +197,7 @@ async function prepareChain(first: number, subject: string, disturbance: number)
   await cluster().evaluate('only', transferAlongChain, first, subject, [1, 2, 3]);
   await cluster().evaluate('only', watchUndo, first, disturbance);
 }
-const readSums = async () => new Set(Object.values(await lua('return sums')));
+const readSums = async () => new Set([await lua('return sums')].flat());
 const countChanged = (first: number) =>
   lua(`return box.space.accounts:pairs(${first}, {iterator = 'GE'}):take(1101)
     :grep(function(account) return account.balance ~= 100 end):length()`);

@@ -63,6 +63,18 @@ function chains.forget_rolled_back(index)
     end
 end
 
+--- Sets a field of a stored change, in the open transaction, and fills the optional fields before it. Returns the new entry.
+---@param index table The primary index of the log.
+---@param entry table A tuple.
+function chains.set_field(index, entry, position, value)
+    local operations = {}
+    for missing = tuple_fields.count(entry) + 1, position - 1 do
+        table.insert(operations, {'=', missing, missing == DEPTH and 0 or box.NULL})
+    end
+    table.insert(operations, {'=', position, value})
+    return index:update({entry[SPACE], entry[NUMBER]}, operations)
+end
+
 --- Marks the entry that a removed entry names, in the open transaction. Returns that entry and the bytes by which it has grown, or nil.
 ---@param index table The primary index of the log.
 ---@param removed table A tuple.
@@ -76,12 +88,7 @@ function chains.note_removal(index, removed)
         return nil
     end
 
-    local operations = {}
-    for position = tuple_fields.count(earlier) + 1, HAS_LOST_LATER - 1 do
-        table.insert(operations, {'=', position, position == DEPTH and 0 or box.NULL})
-    end
-    table.insert(operations, {'=', HAS_LOST_LATER, true})
-    local marked = index:update({earlier_name, earlier[NUMBER]}, operations)
+    local marked = chains.set_field(index, earlier, HAS_LOST_LATER, true)
     return marked, marked:bsize() - earlier:bsize()
 end
 

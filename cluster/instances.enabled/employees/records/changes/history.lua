@@ -28,6 +28,9 @@ local NEW_ROW = 6
 local SUBJECT = 8
 local OPERATION = 9
 
+-- The key in _schema of the number at which the history of a space begins.
+local START_PREFIX = 'records_history_of_'
+
 -- Lua prints an integer below this limit with all its digits.
 local MAX_PRINTED_INTEGER = 1e14
 
@@ -149,12 +152,20 @@ local function build_matcher(space, query)
     end
 end
 
+--- For the tests of a project: hides the present entries of a space from searches, in the open transaction. The log keeps them, so
+--- that subscriptions go on.
+function history.clear(space_name)
+    box.space._schema:replace({START_PREFIX .. space_name, log.last(space_name)[NUMBER] + 1})
+end
+
 --- Searches until it has `query.limit` changes, or has reached the limits of one call.
 ---@param oldest integer The number at which the log of the space begins.
 ---@return table[] changes The matching changes, newest first.
 ---@return integer bytes The size of the changes.
 ---@return integer? before The value of `query.before` for the next call. Nil if no older entry is left.
 function history.search(space, query, oldest)
+    local cleared = box.space._schema:get(START_PREFIX .. space.name)
+    oldest = math.max(oldest, cleared and cleared[2] or 0)
     local match = build_matcher(space, query)
     local changes = {}
     local changes_bytes = 0

@@ -6,7 +6,7 @@
 --
 --   'change', previous, row   either row can be null. There can follow a number that, with `at`, identifies the transaction; and for
 --                             the write of a gateway, its subject and operation; and for that of a task, its depth.
---                             changes/chains.lua can add further fields
+--                             changes/chains.lua and operator/erasure.lua can add further fields
 --   'erased'                  a change whose rows were erased. Subscribers take it for a reset
 --   'part', text              the rows of a change that exceeds a tuple, in parts; its 'change' follows, without rows
 --   'link', target, bucket    a bucket has moved: read the log of target = {shard, number} too, and up to that number first
@@ -281,21 +281,23 @@ function log.announce_erasure()
 end
 
 local function without_field(row, number)
-    if row == nil then
-        return box.NULL
-    elseif row[number] == nil then
+    if row[number] == nil then
         return row
     end
     return row:update({{'=', number, box.NULL}})
 end
 
+-- Returns {previous, row} with the results of edit(tuple) in place of the rows that exist.
+local function edit_each(rows, edit)
+    return {rows.previous and edit(rows.previous) or box.NULL, rows.row and edit(rows.row) or box.NULL}
+end
+
 -- The parts keep their numbers, which are positions of cursors. If the first ones are lost, nothing can read the others.
-local function erase_field_in_parts(change, number)
+local function edit_rows_in_parts(change, edit)
     local parts, text = parts_of(change)
     local remaining = ''
     if text ~= nil then
-        local rows = decode_rows(text)
-        remaining = msgpack.encode({without_field(rows.previous, number), without_field(rows.row, number)})
+        remaining = msgpack.encode(edit_each(decode_rows(text), edit))
     end
     if remaining == text then
         return
@@ -311,7 +313,7 @@ end
 -- Sets one field to null in both rows of a change, in the open transaction. The other values keep their bytes.
 function log.erase_field(change, number)
     if log.is_in_parts(change) then
-        return erase_field_in_parts(change, number)
+        return edit_rows_in_parts(change, function(row) return without_field(row, number) end)
     end
     local operations = {}
     for side = 5, 6 do
@@ -323,6 +325,16 @@ function log.erase_field(change, number)
     if #operations > 0 then
         box.space[log.NAME]:replace(change:update(operations))
     end
+end
+
+-- Replaces each row of a change with edit(tuple), in the open transaction. An entry has room for rows that grow a little.
+function log.edit_rows(change, edit)
+    if log.is_in_parts(change) then
+        return edit_rows_in_parts(change, edit)
+    end
+    local rows = decode_rows(msgpack.encode(change:transform(1, 4)))
+    local previous, row = unpack(edit_each(rows, edit))
+    box.space[log.NAME]:replace(change:update({{'=', 5, previous}, {'=', 6, row}}))
 end
 
 -- Leaves only the position of a change, in the open transaction.

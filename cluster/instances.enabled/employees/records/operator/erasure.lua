@@ -6,6 +6,7 @@
 local batches = require('records.storage.batches')
 local buckets = require('records.catalog.buckets')
 local carried_rows = require('records.tasks.carried_rows')
+local chains = require('records.changes.chains')
 local fun = require('fun')
 local history = require('records.changes.history')
 local log = require('records.changes.log')
@@ -15,6 +16,7 @@ local removed_referrers = require('records.operator.removed_referrers')
 local spaces = require('records.catalog.spaces')
 local steps = require('records.operator.steps')
 local vinyl_writes = require('records.write.vinyl_writes')
+local wire = require('records.values.wire')
 
 local erasure = {}
 
@@ -22,6 +24,11 @@ local erasure = {}
 local ENTRY_AT = 3
 -- The field of a log entry that has its kind. Only the kind 'change' stands for a changed row.
 local ENTRY_KIND = 4
+-- The fields of a change that have the row before and after it.
+local ENTRY_PREVIOUS_ROW = 5
+local ENTRY_NEW_ROW = 6
+-- The name of a field that an update has changed, and that has lost a value. The history shows the update even if no difference is left.
+local ENTRY_ERASED_FIELD = 14
 
 -- Erases the logged changes of the rows. Returns the number of erased changes.
 local function erase_changes(space, erased_until)
@@ -138,11 +145,16 @@ local function parse_rows(space, request)
     return erased_until
 end
 
+-- Returns the space and the field of `request.referrer`.
+local function find_referrer(request)
+    local space = find_space(request.hash, request.referrer.space)
+    return space, assert(fun.iter(space.listed):grep(function(each) return each.name == request.referrer.field end):nth(1))
+end
+
 -- Returns the rows of `request.referrer` that have a copy which refers to one of the rows: operator/removed_referrers.lua.
 erasure.find_referrers = steps.writing_on_leader(function(request)
     local target = find_space(request.hash, request.space)
-    local space = find_space(request.hash, request.referrer.space)
-    local field = assert(fun.iter(space.listed):grep(function(each) return each.name == request.referrer.field end):nth(1))
+    local space, field = find_referrer(request)
     vinyl_writes.sweep()
     return removed_referrers.find({space = space, field = field, target = target, is_target = parse_rows(target, request)})
 end)
@@ -156,6 +168,47 @@ erasure.erase = steps.writing_on_leader(function(request)
     local results = erase_outcomes(space, erased_until)
     local tasks = carried_rows.erase_rows(space, erased_until)
     return {changes = changes, results = results, tasks = tasks}
+end)
+
+-- Sets one field to null in the logged rows that `is_erased` selects. Returns the number of these changes.
+---@param is_erased fun(row: table, at_ms: number): boolean
+local function erase_logged_references(space, field, is_erased)
+    if log.index() == nil then
+        return 0
+    end
+    local count = batches.change_rows(log.index(), space.name, function(entry)
+        local change = entry[ENTRY_KIND] == 'change' and log.joined(entry)
+        local at_ms = math.floor(tonumber(entry[ENTRY_AT]) / 1000)
+        local function refers(row)
+            return row ~= nil and is_erased(row, at_ms)
+        end
+        local previous, changed = change and change[ENTRY_PREVIOUS_ROW] or nil, change and change[ENTRY_NEW_ROW] or nil
+        if not (refers(previous) or refers(changed)) then
+            return false
+        elseif previous ~= nil and changed ~= nil and previous[field.number] ~= changed[field.number] then
+            entry = chains.set_field(log.index(), entry, ENTRY_ERASED_FIELD, field.name)
+        end
+        log.edit_rows(entry, function(row) return refers(row) and row:update({{'=', field.number, box.NULL}}) or row end)
+        return true
+    end)
+    log.announce_erasure()
+    return count
+end
+
+-- Removes the ids of the rows from the field `request.referrer`, in the change log and in tasks. Returns the number of these changes.
+-- Must follow all searches for referring rows, which need these ids. Idempotent.
+erasure.erase_references = steps.writing_on_leader(function(request)
+    local target = find_space(request.hash, request.space)
+    local erased_until = parse_rows(target, request)
+    local space, field = find_referrer(request)
+    local function is_erased(row, at_ms)
+        local key = row[field.number] ~= nil and history.encode_id(target, wire.value(field.type, row[field.number]))
+        return key and at_ms <= (erased_until[key] or -1) or false
+    end
+
+    local count = erase_logged_references(space, field, is_erased)
+    carried_rows.erase_field(space, field.number, is_erased)
+    return count
 end)
 
 return erasure

@@ -11,14 +11,14 @@ local carried_rows = {}
 -- The error of an attempt can quote the values.
 local ERASED_MESSAGE = 'The message was erased together with values of the row'
 
--- Sets the values to null for whose positions `is_erased` is true. Returns true if one of them was not null yet.
+-- Sets the values to null for which is_erased(position, row) is true. Returns true if one of them was not null yet.
 ---@param change {before: table?, after: table?}
 local function clear_values(change, is_erased)
     local has_changed = false
     for _, side in ipairs({'before', 'after'}) do
         local row = change[side] ~= nil and change[side] or {}
         for number = 1, #row do
-            if row[number] ~= nil and is_erased(number) then
+            if row[number] ~= nil and is_erased(number, row) then
                 row[number] = box.NULL
                 has_changed = true
             end
@@ -100,11 +100,15 @@ end
 --- Erases one field in the rows of all tasks about a space.
 ---@param space BoundSpace
 ---@param erased_number integer The position of the field.
-function carried_rows.erase_field(space, erased_number)
+---@param is_selected (fun(row: table, at_ms: number): boolean)? The default selects all rows.
+function carried_rows.erase_field(space, erased_number, is_selected)
     local lane_prefix = change_tasks.get_lane(space.name, '')
     change_each_task(function(task)
         local payload = task.lane:startswith(lane_prefix) and task.payload
-        if payload and payload.change ~= nil and clear_values(payload.change, function(number) return number == erased_number end) then
+        local function is_erased(number, row)
+            return number == erased_number and (is_selected == nil or is_selected(row, tonumber(payload.change.at) --[[@as number]]))
+        end
+        if payload and payload.change ~= nil and clear_values(payload.change, is_erased) then
             store_erased(task, payload)
         end
     end)
