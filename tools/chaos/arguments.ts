@@ -48,7 +48,7 @@ ${Object.entries(faultDescriptions)
   --archive      also keeps an archive, and kills its command now and then; at the end, destroys
                  and restores all nodes, and restores 20 random moments. Needs Tarantool 3
   --tasks        also runs tasks that move money and call a receiver, on two more gateways,
-                 which are killed and frozen now and then
+                 which are killed and frozen now and then. Without --clocks, also runs undo
   --clocks       also steps the clocks of nodes and gateways, while rows expire. Includes
                  --archive and --tasks, and needs libfaketime
   --rebuild      after the faults, rebuilds a space under the same load, and kills the leader in

@@ -15,6 +15,7 @@ import { RunningCluster, type TargetCluster } from './faults/running-cluster.js'
 import { largeSpaces } from './large/large-writes.js';
 import { jarSpaces } from './sums/sum-trial.js';
 import { paymentSpaces } from './tasks/payments.js';
+import { tillSpaces } from './tasks/undo-trial.js';
 
 /** A cluster, and the configuration of the gateway in front of it. */
 export interface Target<Cluster extends TargetCluster = TargetCluster> {
@@ -60,7 +61,7 @@ const withSettingsForFaults: Adjust = (config) => {
 
 function declareSpaces(config: Parameters<Adjust>[0]): void {
   const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
-  const workloads = [shopSpaces, ledgerSpaces, paymentSpaces, holdSpaces, largeSpaces, jarSpaces];
+  const workloads = [shopSpaces, ledgerSpaces, paymentSpaces, tillSpaces, holdSpaces, largeSpaces, jarSpaces];
   for (const [name, space] of workloads.flatMap((each) => Object.entries<object>(each))) {
     if (name in spaces) throw new Error(`Two workloads declare the space ${name}`);
     spaces[name] = space;

@@ -33,6 +33,7 @@ import type { RunContext } from './run-context.js';
 import { starve } from './starvation.js';
 import { SumTrial } from './sums/sum-trial.js';
 import { TaskTrial } from './tasks/task-trial.js';
+import { UndoTrial } from './tasks/undo-trial.js';
 import { FaultSeries, type FaultSite, type TimedFaults } from './timed-faults.js';
 
 /** Faults from a seed, or the drill. */
@@ -224,7 +225,11 @@ async function startTaskTrials({ plan, target: { cluster } }: RunOptions, releas
   if (plan.mode !== 'chaos' || !plan.hasTasks || !(cluster instanceof PrivateCluster)) return [];
   const environment = plan.stepsClocks ? new WallClocks(cluster.directory).addHost(gatewayHost) : {};
   const options = { cluster, seed: plan.seed, releases, environment };
-  const trials = [new TaskTrial(options), ...(plan.stepsClocks ? [new ClockTrial(options)] : [])];
+  // `undo` selects its changes by time, which a step of a clock would confuse.
+  const trials = [
+    new TaskTrial(options),
+    plan.stepsClocks ? new ClockTrial(options) : new UndoTrial(options),
+  ];
   for (const trial of trials) await trial.start();
   return trials;
 }

@@ -75,7 +75,7 @@ async function waitUntilIdle(): Promise<void> {
   while (!(await isIdle())) {
     const before = await readProgress();
     await waitFor(
-      `the task gets beyond ${before}`,
+      `the task gets beyond ${String(before)}`,
       async () => (await readProgress()) !== before || (await isIdle()),
     );
   }

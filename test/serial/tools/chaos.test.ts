@@ -137,6 +137,7 @@ test('tasks write once and call at least once while leaders and gateways are kil
   expect(run.taskChecks).toMatchObject([
     { name: 'task writes', basis: expect.stringMatching(/^[1-9]\d* tasks/), problems: [] },
     { name: 'task calls', basis: expect.any(String), problems: [] },
+    { name: 'undo', basis: expect.stringMatching(/^[1-9]\d* totals/), problems: [] },
   ]);
 });
 

@@ -3,7 +3,7 @@ import type { Check } from '../checks/check.js';
 
 /*
  * The project of `npm run chaos -- --tasks`. A client orders a payment with a number. Its task calls a receiver, moves money between two
- * purses, and stores the payment. A task with `on` then counts that payment in a third purse.
+ * purses, and stores the payment. A change task then writes a bill, and a second change task counts that bill in a third purse.
  */
 
 const id = { name: 'id', type: 'unsigned' };
@@ -11,6 +11,7 @@ const id = { name: 'id', type: 'unsigned' };
 export const paymentSpaces = {
   purses: { fields: [id, { name: 'balance', type: 'integer' }], rows: [1, 2, 3].map((purse) => [purse, 0]) },
   payments: { fields: [id, { name: 'number', type: 'unsigned' }] },
+  bills: { fields: [id] },
 };
 
 export const paymentOperations = `
@@ -23,7 +24,8 @@ export const pay = task({ as: 'task', args: { number: t.int }, writes: ['purses'
   add(db, 2, 1);
   db.payments.add({ number });
 });
-export const countPayment = task({ on: { space: 'payments' }, writes: ['purses'], concurrency: 50 }, (_change, db) => add(db, 3, 1));
+export const bill = task({ on: { space: 'payments' }, writes: ['bills'], concurrency: 50 }, (_change, db) => db.bills.add({}));
+export const countBill = task({ on: { space: 'bills' }, writes: ['purses'], concurrency: 50 }, (_change, db) => add(db, 3, 1));
 export const orderPayment = mutation(
   { args: { number: t.int }, returns: t.boolean, writes: [] },
   ({ number }, db) => pay.enqueue(db, { number }),
@@ -34,7 +36,7 @@ export const readPaymentState = `local queue = box.space['records.tasks'].index.
 return {
   balances = box.space.purses:pairs():map(function(row) return row[2] end):totable(),
   numbers = box.space.payments:pairs():map(function(row) return row[2] end):totable(),
-  tasks = queue:count('pay') + queue:count('countPayment'),
+  tasks = queue:count('pay') + queue:count('bill') + queue:count('countBill'),
 }`;
 export const paymentStateSchema = z.object({
   balances: z.array(z.number()),
@@ -73,8 +75,8 @@ export function checkPayments(record: PaymentRecord, state: z.infer<typeof payme
   return [
     {
       name: 'task writes',
-      examined: 2 * orderCount,
-      basis: `${2 * orderCount} tasks, each once; ${disturbances}`,
+      examined: 3 * orderCount,
+      basis: `${3 * orderCount} tasks, each once; ${disturbances}`,
       problems: writeProblems,
     },
     {
