@@ -121,6 +121,7 @@ describe('a node', () => {
     });
     const search = { hash, space: 'books', ids: [1], referrer: { space: 'books', field: 'id' } };
     expect(await run('erasure.find_referrers', search)).toEqual([]);
+    expect(await run('erasure.erase_references', search)).toBe(0);
     const movedRow = {
       space: 'books',
       first: null,

@@ -22,6 +22,7 @@ local snapshots = require('records.read.snapshots')
 local status = require('records.status')
 local succession = require('replicaset.health.succession')
 local task_calls = require('records.tasks.calls')
+local task_turns = require('records.write.task_turns')
 local transfer = require('replicaset.transfer')
 local transfer_target = require('replicaset.transfer_target')
 local tunnel = require('records.tunnel')
@@ -58,6 +59,10 @@ local function serve_write(request)
 end
 
 local function serve_tasks(request)
+    -- A turn is not a part of the queue: it belongs to the writes, and is only in memory.
+    if request.queue == 'release_turn' then
+        return task_turns.release(entries.table_of(request.arguments))
+    end
     return refusals.check(entries.table_of(request.arguments).hash) or task_calls.serve(request)
 end
 

@@ -229,7 +229,10 @@ test('a transfer stays if the payee spends exactly its amount between the plan a
       box.space.accounts:update(13, {{'-', 'balance', 50}})
       return apply(...)
     end`);
-  expect(await undo('jon')).toMatchObject({ code: 1 });
+  expect(await undo('jon')).toEqual({
+    code: 1,
+    output: expect.stringContaining('accounts 13 stays: it has just been changed'),
+  });
   expect(await readAccounts(12)).toEqual([[12, 'N12', 50]]);
 });
 

@@ -68,6 +68,7 @@ local IN_MEMTX = false
 ---@field known table? {field -> the referenced row, true or false}, for the references that were checked before the transaction.
 ---@field is_referenced string|false The name of a space that refers to the row to remove, if found before the transaction.
 ---@field group integer|UndoItem Equal for the items that are applied whole or not at all.
+---@field is_group_unrestored boolean? True unless an earlier call can have restored the whole group.
 ---@field stored table? The row that the transaction has found.
 ---@field written table? The row that the transaction has written.
 ---@field rejection table? Why the row stays as it is.
@@ -222,9 +223,9 @@ local function write_wanted_row(space, item)
     return item.written
 end
 
--- Returns the set of the groups that no earlier call has restored. If a row of such a group has its wanted values, a client has written
--- them: it can have spent the amount of the very transfer that is undone.
-local function find_unrestored_groups(items, request)
+-- Sets `is_group_unrestored` of each item. If a row of such a group has its wanted values, a client has written them: it can have
+-- spent the amount of the very transfer that is undone.
+local function mark_unrestored_groups(items, request)
     local is_unrestored = {}
     for _, item in ipairs(items) do
         if item.rejection == nil and not is_unrestored[item.group] then
@@ -232,17 +233,19 @@ local function find_unrestored_groups(items, request)
             is_unrestored[item.group] = request.is_trial or not undo_rows.is_same(item.space, stored, item.wanted, item.fields)
         end
     end
-    return is_unrestored
+    for _, item in ipairs(items) do
+        item.is_group_unrestored = is_unrestored[item.group]
+    end
 end
 
 -- Writes or removes the row of an item. Returns a true value on success, and nil and a rejection on failure. Returns nil without a
 -- rejection if a trigger has skipped the write.
-local function restore_row(space, item, is_unrestored)
+local function restore_row(space, item)
     item.stored = indexes.get(space.name, item.key)
     item.written = nil
 
     local is_wanted = undo_rows.is_same(space, item.stored, item.wanted, item.fields)
-    if is_wanted and (item.wanted == nil or not is_unrestored[item.group]) then
+    if is_wanted and (item.wanted == nil or not item.is_group_unrestored) then
         return true
     elseif not undo_rows.is_same(space, item.stored, item.expected, item.fields) then
         return nil, CHANGED
@@ -322,10 +325,10 @@ local function try_transaction(items, author, request, placement)
     local duplicates = {}
     local transaction = recorder.begin(author)
     local changed_spaces = backlogs.watch_transaction()
-    local is_unrestored = find_unrestored_groups(items, request)
+    mark_unrestored_groups(items, request)
     for _, item in ipairs(items) do
         if item.rejection == nil then
-            local _, rejection = rejections.catch(restore_row, item.space, item, is_unrestored)
+            local _, rejection = rejections.catch(restore_row, item.space, item)
             item.rejection = rejection
             if rejection ~= nil and item.stored ~= nil and item.wanted ~= nil and rejection.code:endswith('_EXISTS') then
                 table.insert(duplicates, item)

@@ -14,7 +14,6 @@ local progress = require('records.tasks.progress')
 local readiness = require('replicaset.readiness')
 local schedules = require('records.tasks.schedules')
 local storage = require('records.tasks.storage')
-local task_turns = require('records.write.task_turns')
 local tracked_calls = require('records.tasks.tracked_calls')
 local transient_errors = require('replicaset.transient_errors')
 local validation = require('records.values.validation')
@@ -49,7 +48,7 @@ local TRANSACTIONS = {
     confirm_canceled = tracked_calls.confirm,
 }
 
--- Each changes no row, and returns the fields of its reply.
+-- Each changes nothing, and returns the fields of its reply.
 local READS = {
     summarize = inspection.summarize,
     list = inspection.list,
@@ -59,7 +58,6 @@ local READS = {
     list_followers = followers.list,
     find_log_end = later_rows.find_log_end,
     find_tracked = tracked_calls.find,
-    release_turn = task_turns.release,
 }
 
 -- The transactions of operators, which must not create the spaces in a project without tasks.

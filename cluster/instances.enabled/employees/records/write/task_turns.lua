@@ -305,7 +305,7 @@ function task_turns.release(request)
     if turn ~= nil then
         finish(turn)
     end
-    return {}
+    return {status = 'ok'}
 end
 
 return task_turns
