@@ -143,7 +143,7 @@ end
 ---@param write Write
 ---@return TaskTurn
 local function new_turn(write)
-    local wanted, catalog = write.task_turn, write.step.catalog
+    local wanted, catalog = assert(write.task_turn), write.step.catalog
     local queries = {}
     for position, read in ipairs(write.request.reads) do
         local has_row = read.kind == 'row' and #(wanted.rows[position] or {ids = {}}).ids > 0

@@ -142,7 +142,7 @@ end
 ---@param write Write
 ---@return HeldRows?
 local function choose_held_rows(write, reply)
-    local wanted = write.turn
+    local wanted = assert(write.turn)
     local lost = wanted.rows ~= nil and reply.code == 'READS_CHANGED' and wanted.rows[reply.place + 1]
     if lost and turns.is_claimed(wanted, lost.read) then
         return held_rows.parse(wanted.rows, write.step.catalog)
@@ -172,7 +172,7 @@ end
 ---@param write Write
 ---@param rows HeldRows?
 local function wait_for_turn(write, rows)
-    local wanted = write.turn
+    local wanted = assert(write.turn)
     local turn = {request_id = write.id, wanted = wanted, rows = rows, expires_at = write.expires_at}
     table.insert(queue, turn)
     advance()
@@ -196,7 +196,7 @@ end
 ---@param write Write
 ---@param turn Turn
 local function uses_turn(write, turn)
-    local wanted = write.turn
+    local wanted = assert(write.turn)
     if turn.ends_at == nil or turn.wanted.gateway ~= wanted.gateway then
         return false
     end
