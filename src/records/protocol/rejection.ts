@@ -18,7 +18,13 @@ import {
 } from '../model/errors.js';
 import type { Space } from '../model/space.js';
 import { leaderMode } from '../query/read-mode.js';
-import { ReadsChangedError, TurnTakenError, createRowRead, toReadRowsKey } from '../query/read.js';
+import {
+  ReadsChangedError,
+  TaskReadsChangedError,
+  TurnTakenError,
+  createRowRead,
+  toReadRowsKey,
+} from '../query/read.js';
 import {
   isComputed,
   getReads,
@@ -65,10 +71,14 @@ const rejectionSchema = writeProblemSchema.extend({
   bucket: z.number().default(0),
   /** The key of the contended read, for TURN_TAKEN. */
   read: z.string().optional(),
+  /** For READS_CHANGED of a task. */
+  turn: z.object({ was_held: z.boolean(), is_granted: z.boolean() }).optional(),
   /** The name of the task, for TASK_QUEUE_FULL. */
   task: z.string().default(''),
   /** For TASK_QUEUE_FULL because of a backlog: how far the task has read the change log. */
   position: z.number().optional(),
+  /** For TASK_QUEUE_FULL: that task, and the tasks that it waits for. */
+  awaited: z.array(z.string()).optional(),
   /** The bucket of each step, followed by the bucket of each read, for SEVERAL_SHARDS. */
   row_buckets: z.array(z.number().nullable()).default([]),
 });
@@ -96,6 +106,12 @@ export function toWriteError(reply: Reply, write: RejectedWrite): Error {
 
   if (rejection.code === 'READS_CHANGED') {
     const changedRead = getReads(write)[rejection.place ?? 0];
+    const { turn } = rejection;
+    if (changedRead !== undefined && turn !== undefined)
+      return new TaskReadsChangedError(changedRead.read, {
+        wasHeld: turn.was_held,
+        isGranted: turn.is_granted,
+      });
     if (changedRead !== undefined) return new ReadsChangedError(changedRead.read);
   }
   if (rejection.code === 'TURN_TAKEN') {
@@ -183,8 +199,10 @@ function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
   if (code === 'KEY_UNUSED') return new KeyUnusedError();
   if (code === 'TRIAL_PASSED') return new TrialPassedError();
   if (code === 'TASK_QUEUE_FULL') {
-    const { task, position } = rejection;
-    return position === undefined ? new TaskQueueFullError(task) : new TaskBacklogError(task, position);
+    const { task, position, awaited } = rejection;
+    return position === undefined
+      ? new TaskQueueFullError(task, awaited)
+      : new TaskBacklogError(task, position, awaited);
   }
   if (code === 'LEASE_LOST') return new LeaseLostError();
   // Only the write of a task is not sent on by the writer itself.

@@ -6,7 +6,7 @@
 --
 --   'change', previous, row   either row can be null. There can follow a number that, with `at`, identifies the transaction; and for
 --                             the write of a gateway, its subject and operation; and for that of a task, its depth.
---                             changes/chains.lua can add further fields
+--                             changes/chains.lua and operator/erasure.lua can add further fields
 --   'erased'                  a change whose rows were erased. Subscribers take it for a reset
 --   'part', text              the rows of a change that exceeds a tuple, in parts; its 'change' follows, without rows
 --   'link', target, bucket    a bucket has moved: read the log of target = {shard, number} too, and up to that number first

@@ -2,6 +2,7 @@
 -- before an entry of the change log. A removed row is restored byte for byte, also with fields that are not declared.
 local announcements = require('records.write.announcements')
 local authors = require('records.values.authors')
+local backlogs = require('records.tasks.backlogs')
 local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
 local change_tasks = require('records.tasks.change_tasks')
@@ -43,12 +44,15 @@ local HELD = {code = 'HELD'}
 local IN_VINYL = true
 local IN_MEMTX = false
 
----@class RequestedRow
+---@class FormerVersion A row without some of its changes.
+---@field first integer? The number in the log of the oldest of these changes. Null if another shard has that change.
+---@field sources table<string, integer>? By restored field, the change that has replaced its value. Nil: all from `first`.
+
+---@class RequestedRow: FormerVersion
 ---@field space string
----@field first integer? The number in the log of the oldest change to undo. Null if another shard has that change.
 ---@field last integer The number of the newest change of the row.
 ---@field last_of_key integer? The number of the newest undone change of a unique key.
----@field sources table<string, integer>? By restored field, the change that has replaced its value. Nil: all from `first`.
+---@field applied FormerVersion? What an earlier commit of the same undo has made of the row.
 ---@field finding table? With sharding: what the command has read on other shards about the keys and references of the row.
 
 ---@class UndoItem The state of the undo of one row.
@@ -58,11 +62,13 @@ local IN_MEMTX = false
 ---@field expected table? The row that must be stored now. Nil if it must be absent.
 ---@field fields table<integer, true>? The numbers of the fields that an update restores. The other fields can change meanwhile.
 ---@field interim table? The row before the newest undone change of a unique key.
----@field first integer As in RequestedRow.
+---@field first integer As in FormerVersion.
 ---@field skips_transitions true An undo must be able to take a value back.
 ---@field clears_authors boolean? True if the row was refused with its former authors.
 ---@field known table? {field -> the referenced row, true or false}, for the references that were checked before the transaction.
 ---@field is_referenced string|false The name of a space that refers to the row to remove, if found before the transaction.
+---@field group integer|UndoItem Equal for the items that are applied whole or not at all.
+---@field is_group_unrestored boolean? True unless an earlier call can have restored the whole group.
 ---@field stored table? The row that the transaction has found.
 ---@field written table? The row that the transaction has written.
 ---@field rejection table? Why the row stays as it is.
@@ -72,37 +78,63 @@ local IN_MEMTX = false
 ---@field claim RowClaim
 ---@field verify fun() Raises like announcements.verify().
 
--- Returns `wanted`, `expected` and `fields` of an UndoItem, with the primary key. Nil if the log lacks one of the changes.
----@param requested RequestedRow
-local function read_versions(space, requested)
-    -- Each is {previous, row}: the row before and after a change. An addition has no `previous`, and a removal has no `row`.
-    local first = log.exact_rows(space.name, requested.first)
-    local last = log.exact_rows(space.name, requested.last)
-    if first == nil or last == nil then
+-- Returns {row, key, fields}: a row without its undone changes, its primary key, and the set of the numbers of the restored fields.
+-- `row` is nil if the row did not exist then. Returns nil if the log lacks one of the changes.
+---@param version FormerVersion
+---@param last_row table? The row after its newest change.
+local function read_former_version(space, version, last_row)
+    -- {previous, row}: the row before and after a change. An addition has no `previous`, and a removal has no `row`.
+    local first = log.exact_rows(space.name, version.first)
+    if first == nil then
         return nil
     end
-    local versions = {wanted = first.previous, expected = last.row, key = space.key_definition:extract_key(first.previous or first.row)}
-    if first.previous == nil or requested.sources == nil then
-        return versions
+    local former = {row = first.previous, key = space.key_definition:extract_key(first.previous or first.row)}
+    if first.previous == nil or version.sources == nil then
+        return former
     end
 
     local fields_by_change = {}
-    local fields = {}
-    for name, number in pairs(requested.sources) do
+    former.fields = {}
+    for name, number in pairs(version.sources) do
         fields_by_change[number] = fields_by_change[number] or {}
         fields_by_change[number][space.by_name[name].number] = true
-        fields[space.by_name[name].number] = true
+        former.fields[space.by_name[name].number] = true
     end
-    local merged = last.row or first.previous
+    local merged = last_row or first.previous
     for number, only in pairs(fields_by_change) do
-        local source = number == requested.first and first or log.exact_rows(space.name, number)
+        local source = number == version.first and first or log.exact_rows(space.name, number)
         merged = spaces.change(merged, undo_rows.find_changes(space, merged, source.previous, only))
     end
     -- A row that keeps a later change also keeps its authors.
     if not undo_rows.is_same(space, merged, first.previous) then
-        versions.wanted = merged
+        former.row = merged
     end
-    versions.fields = last.row and fields
+    return former
+end
+
+-- Returns `wanted`, `expected` and `fields` of an UndoItem, with the primary key. Nil if the log lacks one of the changes.
+---@param requested RequestedRow
+local function read_versions(space, requested)
+    local last = log.exact_rows(space.name, requested.last)
+    local wanted = last and read_former_version(space, requested, last.row)
+    if wanted == nil then
+        return nil
+    elseif requested.applied == nil then
+        return {wanted = wanted.row, expected = last.row, key = wanted.key, fields = last.row and wanted.fields}
+    end
+
+    local applied = read_former_version(space, requested.applied, last.row)
+    if applied == nil then
+        return nil
+    end
+    local versions = {wanted = wanted.row, expected = applied.row, key = wanted.key}
+    if wanted.row ~= nil and applied.row ~= nil then
+        -- Clients can have changed the other fields that the earlier commits have restored.
+        versions.fields = {}
+        for number in pairs(undo_rows.find_changes(space, applied.row, wanted.row, wanted.fields)) do
+            versions.fields[number] = true
+        end
+    end
     return versions
 end
 
@@ -191,16 +223,34 @@ local function write_wanted_row(space, item)
     return item.written
 end
 
+-- Sets `is_group_unrestored` of each item. If a row of such a group has its wanted values, a client has written them: it can have
+-- spent the amount of the very transfer that is undone.
+local function mark_unrestored_groups(items, request)
+    local is_unrestored = {}
+    for _, item in ipairs(items) do
+        if item.rejection == nil and not is_unrestored[item.group] then
+            local stored = indexes.get(item.space.name, item.key)
+            is_unrestored[item.group] = request.is_trial or not undo_rows.is_same(item.space, stored, item.wanted, item.fields)
+        end
+    end
+    for _, item in ipairs(items) do
+        item.is_group_unrestored = is_unrestored[item.group]
+    end
+end
+
 -- Writes or removes the row of an item. Returns a true value on success, and nil and a rejection on failure. Returns nil without a
 -- rejection if a trigger has skipped the write.
 local function restore_row(space, item)
     item.stored = indexes.get(space.name, item.key)
     item.written = nil
 
-    if undo_rows.is_same(space, item.stored, item.wanted, item.fields) then
+    local is_wanted = undo_rows.is_same(space, item.stored, item.wanted, item.fields)
+    if is_wanted and (item.wanted == nil or not item.is_group_unrestored) then
         return true
     elseif not undo_rows.is_same(space, item.stored, item.expected, item.fields) then
         return nil, CHANGED
+    elseif is_wanted then
+        return true
     elseif item.wanted ~= nil then
         return write_wanted_row(space, item)
     end
@@ -267,13 +317,15 @@ local function restore_swapped_rows(items)
 end
 
 -- Restores all items without a rejection in one transaction, and returns true. If an item fails, sets its rejection, rolls back and
--- returns false: the other items must then be checked again without that item.
+-- returns false: the other items must then be checked again without that item. Raises the rejection of a backlog.
 ---@param placement UndoPlacement
 local function try_transaction(items, author, request, placement)
     placement.verify()
     local is_valid = true
     local duplicates = {}
     local transaction = recorder.begin(author)
+    local changed_spaces = backlogs.watch_transaction()
+    mark_unrestored_groups(items, request)
     for _, item in ipairs(items) do
         if item.rejection == nil then
             local _, rejection = rejections.catch(restore_row, item.space, item)
@@ -298,6 +350,11 @@ local function try_transaction(items, author, request, placement)
     end
 
     if is_valid and not request.is_trial then
+        local backlog_rejection = backlogs.find_rejection(changed_spaces, {is_bulk = true})
+        if backlog_rejection ~= nil then
+            box.rollback()
+            error(backlog_rejection, 0)
+        end
         announcements.announce_here(placement.claim)
         recorder.commit(transaction)
     else
@@ -317,21 +374,21 @@ local function readmit_without_authors(items)
 end
 
 -- Rejects all rows of each group that has a rejected row.
----@param groups integer[] The group of each item. Empty if each stands alone.
-local function hold_groups(items, groups)
+local function hold_groups(items)
     local is_refused = {}
-    for i, group in ipairs(groups) do
-        is_refused[group] = is_refused[group] or items[i].rejection ~= nil
+    for _, item in ipairs(items) do
+        is_refused[item.group] = is_refused[item.group] or item.rejection ~= nil
     end
-    for i, group in ipairs(groups) do
-        if is_refused[group] and items[i].rejection == nil then
-            items[i].rejection = HELD
+    for _, item in ipairs(items) do
+        if is_refused[item.group] and item.rejection == nil then
+            item.rejection = HELD
         end
     end
 end
 
 ---@param placement UndoPlacement
 local function restore_rows(request, placement)
+    backlogs.update()
     write_gate.pass_or_raise({is_bulk = true})
     local schema_version = binding.schema_version()
     local items = {}
@@ -341,6 +398,7 @@ local function restore_rows(request, placement)
         local stored_name = spaces.catalog(request.hash).stored_names[requested.space]
         write_pause.wait(stored_name)
         items[i] = prepare_item(requested, spaces.catalog(request.hash), placement.hold_bucket)
+        items[i].group = (request.groups or {})[i] or items[i]
         if items[i].rejection == nil and #items[i].space.author_fields > 0 then
             table.insert(items_with_authors, items[i])
         end
@@ -348,11 +406,11 @@ local function restore_rows(request, placement)
 
     -- The change log shows the first two as the subject and the operation of each change.
     local author = {box.session.user(), 'undo', request.skips_tasks and change_tasks.SKIPPED_DEPTH or nil}
-    hold_groups(items, request.groups or {})
+    hold_groups(items)
     -- The loop ends, because each failed transaction rejects at least one more item, and no item is readmitted twice.
     while not try_transaction(items, author, request, placement) do
         readmit_without_authors(items_with_authors)
-        hold_groups(items, request.groups or {})
+        hold_groups(items)
         fiber.yield()
         write_gate.pass_or_raise()
         if binding.schema_version() ~= schema_version then
@@ -370,7 +428,7 @@ end
 
 -- Restores `request.rows`, a list of RequestedRow. `request.hash` selects the version of config.yaml that the command has.
 -- Returns for each row null, or the rejection that keeps it as it is. With `request.is_trial`, it rolls back. Idempotent.
--- If the findings are outdated (write/announcements.lua), all rows get that rejection.
+-- If the findings are outdated (write/announcements.lua), or a backlog holds up the batch, all rows get that rejection.
 undo.apply = steps.writing_on_leader(function(request)
     local held_buckets = {}
 
@@ -396,12 +454,13 @@ undo.apply = steps.writing_on_leader(function(request)
 
     local placement = {hold_bucket = hold_bucket, claim = announced or announcements.new_claim(), verify = verify}
     local succeeded, result = pcall(fibers.finally, release_buckets, restore_rows, request, placement)
-    local is_outdated = not succeeded and type(result) == 'table' and result.code == announcements.OUTDATED
-    announcements.finish(placement.claim, {is_decided = succeeded or is_outdated})
+    local code = not succeeded and type(result) == 'table' and result.code
+    local must_wait = code == announcements.OUTDATED or code == 'TASK_QUEUE_FULL'
+    announcements.finish(placement.claim, {is_decided = succeeded or must_wait})
     if succeeded then
         return result
-    elseif is_outdated then
-        return fun.iter(request.rows):map(function() return {code = result.code} end):totable()
+    elseif must_wait then
+        return fun.iter(request.rows):map(function() return {code = code, task = result.task, position = result.position} end):totable()
     elseif pending_constraints.is_refusal(result) then
         box.rollback()
         steps.refuse(steps.CODES.CONSTRAINT_PENDING, pending_reasons.complete(result).message)
