@@ -4,6 +4,7 @@
 -- An entry is a row, which stands for its position. It is either the row that the moment has there, or it is marked as absent: the
 -- moment has no row there. The first change of a position decides which.
 local indexes = require('records.catalog.indexes')
+local tuple_fields = require('records.values.tuple_fields')
 
 -- A full chunk is split, so that an insertion moves few entries.
 local MAX_CHUNK_ENTRIES = 256
@@ -20,18 +21,43 @@ local overlays = {}
 ---@field move_count integer The changes that have added or removed a row, or changed its position.
 ---@field id_number integer? For a primary key that is one integer: the number of its field.
 ---@field by_id table<integer, Tuple> The entries of such an index, for lookups without comparisons.
+---@field first_number integer? The field of the first part, if its values can be the keys of a table.
+---@field has_first table<integer|string, true> The values of the entries in that field.
 local Overlay = {}
 Overlay.__index = Overlay
+
+-- A busy space gets thousands of overlays in a second. Tarantool replaces the parts of an index when that index changes.
+---@type table<table, {primary_parts: table, definition: table}> By the parts.
+local definitions = setmetatable({}, {__mode = 'k'})
+
+local function get_definition(handle)
+    local primary = box.space[handle.space_id].index[0]
+    local known = definitions[handle.parts]
+    if known == nil or (handle.id ~= 0 and known.primary_parts ~= primary.parts) then
+        local definition = indexes.definition_of(handle)
+        known = {definition = definition}
+        if handle.id ~= 0 then
+            known = {definition = definition:merge(indexes.definition_of(primary)), primary_parts = primary.parts}
+        end
+        definitions[handle.parts] = known
+    end
+    return known.definition
+end
+
+-- True if Lua takes two values of an index part for equal whenever the index does.
+local function has_plain_values(part)
+    local is_integer = part.type == 'unsigned' or part.type == 'integer'
+    return part.path == nil and (is_integer or (part.type == 'string' and part.collation == nil))
+end
 
 ---@param handle table An index of Tarantool.
 ---@return Overlay
 function overlays.new(handle)
-    local definition = indexes.definition_of(handle)
-    if handle.id ~= 0 then
-        definition = definition:merge(indexes.definition_of(box.space[handle.space_id].index[0]))
-    end
-    local overlay = {definition = definition, chunks = {}, size = 0, is_absent = {}, move_count = 0, by_id = {}}
+    local overlay = {definition = get_definition(handle), chunks = {}, size = 0, is_absent = {}, move_count = 0, by_id = {}, has_first = {}}
     local part = handle.parts[1]
+    if has_plain_values(part) then
+        overlay.first_number = part.fieldno
+    end
     if handle.id == 0 and #handle.parts == 1 and (part.type == 'unsigned' or part.type == 'integer') then
         overlay.id_number = part.fieldno
     end
@@ -127,6 +153,12 @@ function Overlay:find(key)
     return entry and self.definition:compare_with_key(entry, key_tuple) == 0 and entry or nil
 end
 
+--- True only if no entry has this value in the first part of the index. Unlike find(), it needs no comparisons.
+function Overlay:surely_lacks(value)
+    local is_plain = type(value) == 'string' or (type(value) == 'number' and math.abs(value) < FIRST_CDATA)
+    return is_plain and self.first_number ~= nil and not self.has_first[value]
+end
+
 --- Returns the entry at the position of a row, or nil.
 ---@return Tuple?
 function Overlay:find_at(row)
@@ -171,6 +203,10 @@ local function insert(overlay, row)
         split_chunk(chunks, chunk_number)
     end
     overlay.size = overlay.size + 1
+    local first_value = overlay.first_number and tuple_fields.read(row, overlay.first_number)
+    if first_value ~= nil then
+        overlay.has_first[first_value] = true
+    end
     if overlay.id_number ~= nil then
         overlay.by_id[row[overlay.id_number]] = row
     end

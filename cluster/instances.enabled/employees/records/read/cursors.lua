@@ -124,7 +124,10 @@ end
 ---@param meter Meter
 ---@return Cursor
 function cursors.open(index, key, iterator, meter)
-    if meter.moment == nil or find_view(index, meter) == nil then
+    local view = meter.moment and find_view(index, meter)
+    -- Most parents of a query have no changed child, and a read that borrows sees no further change.
+    local is_for_one_value = meter.can_borrow and (iterator == 'EQ' or iterator == 'REQ')
+    if not view or (is_for_one_value and view:get_overlay(index.handle, meter):surely_lacks(key[1])) then
         return (cursors.open_present(index, key, iterator, meter))
     end
     return (cursors.open_with(index, key, {iterator = iterator}, meter))

@@ -68,7 +68,7 @@ local function count_exactly(index, prefix, meter)
     local count = count_prefix(index, prefix, meter)
     local view = meter:find_changed(index.handle)
     local overlay = view and view:get_overlay(index.handle, meter)
-    if not overlay or not overlay:find(binary.pack(prefix)) then
+    if not overlay or overlay:surely_lacks(prefix[1]) or not overlay:find(binary.pack(prefix)) then
         return count
     end
 
