@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -10,17 +10,10 @@ function toCode(source: string): string {
   return lines.filter((line) => !lineWithoutBehavior.test(line)).join('\n');
 }
 
-const secondsPerDay = 24 * 60 * 60;
-
-/** Returns the newest commit that is a day older than HEAD, or HEAD in a shallow clone. The shares cover what has changed earlier. */
-export function findCommitOfDayBefore(repository: string): string {
-  const readLog = (...args: readonly string[]) =>
-    execFileSync('git', ['log', '-1', '--first-parent', ...args], {
-      cwd: repository,
-      encoding: 'utf8',
-    }).trim();
-  const committedAt = Number(readLog('--format=%ct'));
-  return readLog('--format=%h', `--before=@${committedAt - secondsPerDay}`) || 'HEAD';
+/** Returns the newest ancestor of HEAD that origin/main has, or HEAD without that branch. The shares cover what has changed earlier. */
+export function findPushedCommit(repository: string): string {
+  const options = { cwd: repository, encoding: 'utf8' } as const;
+  return spawnSync('git', ['merge-base', 'HEAD', 'origin/main'], options).stdout.trim() || 'HEAD';
 }
 
 /** Returns those of the files that are new since a commit, or whose code has changed. Uncommitted files and edits count. */

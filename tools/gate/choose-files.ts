@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { packageRoot } from '../../src/base/package-root.js';
-import { findChangedFiles, findCommitOfDayBefore } from './changed-files.js';
+import { findChangedFiles, findPushedCommit } from './changed-files.js';
 import { getShareOfDay, getShareOfFile, shareCount } from './shares.js';
 
 const explain = (line: string) => process.stderr.write(`${line}\n`);
@@ -30,7 +30,7 @@ function chooseFiles(day: string): readonly string[] {
   const files = listSlowFiles();
   const share = getShareOfDay(day);
   const due = files.filter((file) => getShareOfFile(file) === share);
-  const since = findCommitOfDayBefore(packageRoot);
+  const since = findPushedCommit(packageRoot);
   const others = files.filter((file) => !due.includes(file));
   const changed = findChangedFiles(others, { since, repository: packageRoot });
 
@@ -38,9 +38,7 @@ function chooseFiles(day: string): readonly string[] {
   explain(
     `  ${due.length} are due: the first four bytes of the SHA-256 of their path, and the days since 1970, both leave ${share} when divided by ${shareCount}`,
   );
-  explain(
-    `  ${changed.length} others are new or have changed within a day before the last commit, since ${since}`,
-  );
+  explain(`  ${changed.length} others are new or have changed since ${since}, which origin/main has`);
   explain(`\`.ci/run ${day}\` repeats this choice, and \`.ci/run --all\` runs all files.`);
   return [...due, ...changed];
 }

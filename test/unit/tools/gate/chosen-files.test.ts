@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '../../../../src/base/package-root.js';
-import { findChangedFiles, findCommitOfDayBefore } from '../../../../tools/gate/changed-files.js';
+import { findChangedFiles, findPushedCommit } from '../../../../tools/gate/changed-files.js';
 import { releasedCommits } from '../../../../tools/gate/released-commits.js';
 import { getShareOfDay, getShareOfFile } from '../../../../tools/gate/shares.js';
 
@@ -42,26 +42,19 @@ test('a new file and a changed statement count as changes, but comments and impo
   expect(findChangedFiles(files, { since, repository })).toEqual(['statement', 'new', 'untracked']);
 });
 
-test('changes count from a day before the last commit', () => {
+test('changes count from the last commit that origin/main has', () => {
   const repository = mkdtempSync(join(tmpdir(), 'repository-'));
   onTestFinished(() => rmSync(repository, { recursive: true }));
-  const git = (args: string, env = process.env) =>
-    execFileSync('git', args.split(' '), { cwd: repository, env, encoding: 'utf8', stdio: 'pipe' }).trim();
-  function commitAt(time: string): string {
-    git('-c user.name=A -c user.email=a@example.com commit --allow-empty -m A', {
-      ...process.env,
-      GIT_COMMITTER_DATE: time,
-    });
-    return git('log -1 --format=%h');
-  }
+  const git = (line: string) =>
+    execFileSync('git', line.split(' '), { cwd: repository, encoding: 'utf8', stdio: 'pipe' }).trim();
+  const commit = '-c user.name=A -c user.email=a@example.com commit --allow-empty -m A';
   git('init');
-  commitAt('2027-01-01T00:00:00Z');
-  expect(findCommitOfDayBefore(repository)).toBe('HEAD');
+  git(commit);
+  expect(findPushedCommit(repository)).toBe('HEAD');
 
-  const dayBefore = commitAt('2027-01-02T11:00:00Z');
-  commitAt('2027-01-02T13:00:00Z');
-  commitAt('2027-01-03T12:00:00Z');
-  expect(findCommitOfDayBefore(repository)).toBe(dayBefore);
+  git('update-ref refs/remotes/origin/main HEAD');
+  git(commit);
+  expect(findPushedCommit(repository)).toBe(git('rev-parse HEAD~'));
 });
 
 test('the gate knows the last recorded release', () => {
