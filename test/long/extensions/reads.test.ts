@@ -153,7 +153,9 @@ describe('without a declared cost', () => {
 
 test('find returns 1,000 rows at most', async () => {
   expect(await read((db) => db.employees.find())).toBe('foundRows');
-  expect(await read((db) => db.employees.find({ first: 1_001 }))).toBe('first must be from 1 to 1000');
+  expect(await read((db) => db.employees.find({ first: 1_001 }))).toBe(
+    'read was refused: first must be from 1 to 1000',
+  );
 });
 
 const findTooMany: Code = (db) => db.employees.find({ first: 203 });

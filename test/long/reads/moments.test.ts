@@ -277,12 +277,15 @@ test('a moment does not take a new space for the dropped space with its id', asy
 
 const largeRowCount = 20;
 
-/** Lua that writes rows of 0.5 MiB so many times, in turns. An upsert returns no row, which Lua would keep until it collects its garbage. */
-const change = (count: number, { space = 'items', firstId = 1, rowCount = largeRowCount } = {}) => `
+/** Lua that writes large rows so many times, in turns. An upsert returns no row, which Lua would keep until it collects its garbage. */
+const change = (
+  count: number,
+  { space = 'items', firstId = 1, rowCount = largeRowCount, bytes = 2 ** 19 - 1_000 } = {},
+) => `
     for i = 1, ${count} do
       box.atomic(function()
         require('records.catalog.triggers').skip_all()
-        local padding = ('x'):rep(2 ^ 19 - 1000)
+        local padding = ('x'):rep(${bytes})
         local size = math.random(10)
         box.space.${space}:upsert({${firstId} + (i - 1) % ${rowCount}, 1, size, 1, 'red', padding}, {{'=', 3, size}, {'=', 6, padding}})
       end)
@@ -305,7 +308,7 @@ async function expectFailedQuery(changeCount: number): Promise<void> {
   expect(errors).toMatchObject([{ extensions: { code: 'LIMIT_EXCEEDED', limit: 'changedBytes' } }]);
 }
 
-const isFreed = async () => Number(await lua('return box.slab.info().items_used')) < 24 * 2 ** 20;
+const measureRows = async () => Number(await lua('return box.slab.info().items_used'));
 
 describe('the memory for changed rows', () => {
   beforeAll(async () => {
@@ -335,7 +338,7 @@ describe('the memory for changed rows', () => {
       end
       local expected = {sum('${space}'), sum_by_size()}
       local token = begin('${space}', 60)
-      ${change(60, { space, rowCount: 3 })}
+      ${change(300, { space, rowCount: 5, bytes: 50_000 })}
       return {expected = expected, actual = {sum('${space}', token), sum_by_size(token)}}`);
       expect(Object(sums).actual).toEqual(Object(sums).expected);
     },
@@ -355,7 +358,10 @@ describe('the memory for changed rows', () => {
 
   // The changes bypass the change log, whose sweeper would free what the triggers have seen of them.
   test('is freed after a query has failed', async () => {
+    await lua('collectgarbage() collectgarbage()');
+    const bytesBefore = await measureRows();
     await expectFailedQuery(100);
+    const isFreed = async () => (await measureRows()) < bytesBefore + 6 * 2 ** 20;
     await waitFor('the former rows are freed', isFreed, patience);
   });
 });

@@ -59,6 +59,9 @@ const { run, problems } = callsTo(cluster, () => 'instance001');
 let role: TestGateway;
 let plain: TestGateway;
 
+const log: string[] = [];
+const logOutput = { write: (line: string) => log.push(line) };
+
 beforeAll(async () => {
   await waitForSchema(cluster());
   await run(await readFile(new URL('stored-forms.lua', import.meta.url), 'utf8'));
@@ -68,8 +71,8 @@ beforeAll(async () => {
     stringify({ ...parse(await readFile(cluster().definition.path, 'utf8')), roles: [] }),
   );
   [role, plain] = await Promise.all([
-    startGateway(cluster()),
-    startGateway(cluster(), { CLUSTER_CONFIG: path }),
+    startGateway(cluster(), { LOG_LEVEL: 'warn' }, { logOutput }),
+    startGateway(cluster(), { LOG_LEVEL: 'warn', CLUSTER_CONFIG: path }, { logOutput }),
   ]);
 });
 afterAll(() => Promise.all([role?.stop(), plain?.stop()]));
@@ -146,7 +149,9 @@ describe.each([
       test('so a hash index is not used, and refused as the primary one', async () => {
         const filter = `filter: { id: { gt: 0 }, at: { in: [${upTo(4).map(literal).join()}] } }`;
         expect(await idsOf(gateway(), `${type}Marks`, filter)).toEqual(upTo(4));
-        await expect(pageOf(gateway(), `${type}Hashes`)).rejects.toThrow(
+        log.length = 0;
+        await expect(pageOf(gateway(), `${type}Hashes`)).rejects.toThrow('ask the operator');
+        expect(log.join()).toMatch(
           new RegExp(
             `a hash index misses equal values of the ${type} at; run .*alter\\(\\{type = 'tree'\\}\\)`,
           ),

@@ -79,6 +79,8 @@ async function waitUntilIdle(): Promise<void> {
       async () => (await readProgress()) !== before || (await isIdle()),
     );
   }
+  // The leader measures backlogs only at intervals.
+  await waitFor('the backlog is seen to be short', async () => (await readShare()) < 0.1);
 }
 
 function holdTasks() {
@@ -190,11 +192,12 @@ test('a full backlog refuses writes to its space, also by a cascade, but not tho
 });
 
 test('an undo waits like an import', async () => {
+  const gate = holdTasks();
+  await fillBacklog(7_500);
+  // These changes are the newest, so they stay in the log while the backlog shrinks.
   await gateway.ask('mutation { updateUser(input: { id: 3, score: 30 }) { bookmark } }');
   const since = await lua(`return require('records.changes.log').last('users').at / 1000`);
   await gateway.ask('mutation { updateUser(input: { id: 3, score: 31 }) { bookmark } }');
-  const gate = holdTasks();
-  await fillBacklog(7_500);
   await lua(`local undo = require('records.operator.undo')
     local apply = undo.apply
     function undo.apply(...)
@@ -212,7 +215,8 @@ test('an undo waits like an import', async () => {
     patience,
   );
   gate.resolve();
-  expect(await undoing).toMatchObject({ code: 0 });
+  const { code, output } = await undoing;
+  expect(code === 0 ? '' : output).toBe('');
   await waitUntilIdle();
 });
 

@@ -56,14 +56,21 @@ describe("a read with isolation: 'none'", alsoOnTarantool2, () => {
   };
 
   describe.each(Object.entries(reads))('%s', (_, createRead) => {
-    test.each([
-      ['a mutation', run],
-      ['a query', (code: Code) => runQuery(caller, code)],
-    ])('does not make %s run again', async (_kind, call) => {
+    test('sees the latest rows in a query', async () => {
+      const id = await addPromo(10);
+      const used = await runQuery<'promos'>(caller, async (db) => {
+        await db.promos.get(id);
+        await use(id);
+        return [await createRead(id, {})(db), await createRead(id, none)(db)];
+      });
+      expect(used).toEqual([0, 1]);
+    });
+
+    test('does not make a mutation run again', async () => {
       async function readDuringWrite(options: object) {
         const id = await addPromo(10);
         let runs = 0;
-        const result = await call(async (db) => {
+        const result = await run(async (db) => {
           const used = await createRead(id, options)(db);
           if (++runs === 1) await use(id);
           return used;

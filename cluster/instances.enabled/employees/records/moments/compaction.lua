@@ -28,6 +28,18 @@ local function collect_former_rows(primary, first, cut)
     return overlay
 end
 
+-- Adds the change from the former row of an entry to one version. It is no closure, because compiled code could keep that for good, and
+-- with it all later changes.
+---@param compacted Compacted
+---@param overlay Overlay
+local function add(compacted, overlay, entry, version)
+    local former_row = not overlay.is_absent[entry] and entry or nil
+    if former_row or version then
+        compacted.first = {previous = former_row, row = version, next = compacted.first}
+        compacted.bytes = compacted.bytes + journals.measure(compacted.first)
+    end
+end
+
 --- Returns a shorter start for a view, or nil if its space cannot have one. Yields.
 ---@param view View
 ---@return Compacted?
@@ -43,29 +55,18 @@ function compaction.build(view)
     local uncommitted = journal.space.engine == 'vinyl' and vinyl_statements.list_uncommitted(journal.space.id) or {}
     local overlay = collect_former_rows(primary, view.first, cut)
 
-    local function add(entry, version)
-        local former_row = not overlay.is_absent[entry] and entry or nil
-        if former_row or version then
-            compacted.first = {previous = former_row, row = version, next = compacted.first}
-            compacted.bytes = compacted.bytes + journals.measure(compacted.first)
-        end
-    end
-    local function add_version(version)
-        local entry = version and overlay:find_at(version)
-        if entry then
-            add(entry, version)
-        end
-    end
-
     local pace = garbage.pacer()
     for _, chunk in ipairs(overlay.chunks) do
         for _, entry in ipairs(chunk) do
-            add(entry, indexes.get(primary.space_id, overlay.definition:extract_key(entry)))
+            add(compacted, overlay, entry, indexes.get(primary.space_id, overlay.definition:extract_key(entry)))
             pace()
         end
     end
     for _, statement in ipairs(uncommitted) do
-        add_version(statement.row)
+        local entry = statement.row and overlay:find_at(statement.row)
+        if entry then
+            add(compacted, overlay, entry, statement.row)
+        end
     end
 
     -- A row that has changed during the yields above was present in another version at the cut.
@@ -76,7 +77,7 @@ function compaction.build(view)
         local entry = overlay:find_at(change.previous or change.row)
         if entry and not is_seen[entry] then
             is_seen[entry] = true
-            add(entry, change.previous)
+            add(compacted, overlay, entry, change.previous)
         end
         change = change.next
         pace()
