@@ -32,7 +32,7 @@ const pageSize: ListSizeEstimate = { by: ['first'], otherwise: defaultPageSize, 
 const nameHistoryQuery = ({ names }: Space): string => `${names.one}History`;
 
 /** Adds a query such as `employeeHistory`, which pages through the change log of a space. */
-export const historyFeature: SpaceFeature = (space, { names }) => {
+export const historyFeature: SpaceFeature = (space, { names, spaces }) => {
   const wantedName = nameHistoryQuery(space);
   const queryName = names.allocate(wantedName, { needs: (name) => [`Query.${name}`] });
   const pageType = names.allocate(`${space.names.type}History`);
@@ -55,7 +55,7 @@ export const historyFeature: SpaceFeature = (space, { names }) => {
   const entry = defineEntry(space, { entryType, versionType, kindType: changeKind.name });
   return [
     changeKind,
-    ...defineVersionType(space, versionType),
+    ...defineVersionType(space, versionType, spaces),
     entry,
     definePage({ pageType, entryType }),
     query,

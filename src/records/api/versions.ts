@@ -2,7 +2,8 @@ import { InvalidStoredValueError } from '../model/errors.js';
 import { findValueOfFormerType, readFormerValue } from '../model/logged-values.js';
 import { listGraphqlNames } from '../model/names.js';
 import { Row } from '../model/row.js';
-import { isId, type Space, type SpaceField } from '../model/space.js';
+import { findSpace, isId, type Space, type SpaceField } from '../model/space.js';
+import { listRelationKeys } from '../query/filter-keys.js';
 import { toEnumMemberName } from '../values/enum-type.js';
 import { getFieldType } from '../values/field-types.js';
 import { buildSchemaMembers, type SchemaAddition } from './feature.js';
@@ -16,7 +17,11 @@ import { readSentValue } from './sent-values.js';
  */
 
 /** Defines a type such as `EmployeeVersion`. It has all fields of the row type, but its stored fields are nullable, and enums are strings. */
-export function defineVersionType(space: Space, name: string): readonly SchemaAddition[] {
+export function defineVersionType(
+  space: Space,
+  name: string,
+  spaces: readonly Space[],
+): readonly SchemaAddition[] {
   const { type, one } = space.names;
   const fields = space.fields.filter((field) => !isId(field));
   const generate = () => ({
@@ -36,7 +41,20 @@ export function defineVersionType(space: Space, name: string): readonly SchemaAd
       generate: () => ({ definitions: 'id: ID!' }),
     },
     { typeName: name, names: listGraphqlNames(fields), generate },
+    defineNullableTargets(space, name, spaces),
   ];
+}
+
+/** The row to which a version refers can be gone, so these fields lose `@semanticNonNull`. They keep their resolvers. */
+function defineNullableTargets(space: Space, typeName: string, spaces: readonly Space[]): SchemaAddition {
+  const relations = listRelationKeys(space).filter(({ isList, hasMany }) => !isList && !hasMany);
+  const generate = () => ({
+    definitions: printLines(
+      relations,
+      ({ name, space: target }) => `${name}: ${findSpace(target, spaces).names.type}`,
+    ),
+  });
+  return { typeName, names: relations.map(({ name }) => name), generate };
 }
 
 function printField(field: SpaceField): string {

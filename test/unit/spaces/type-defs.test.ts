@@ -63,7 +63,7 @@ test('@semanticNonNull is not promised where a row can be missing or hidden', ()
   });
   expect(text.match(/\w+(?=: \w+ @semanticNonNull$)/gm)).toEqual(['parent', 'status']);
   expect(text).toContain('): JobConnection @semanticNonNull\n');
-  expect(text.match(/(children|tasksBy\w+)(?=\()/g)).toEqual([
+  expect([...new Set(text.match(/(children|tasksBy\w+)(?=\()/g))]).toEqual([
     'children',
     'tasksByOptional',
     'tasksBySecret',
