@@ -19,6 +19,7 @@ const helperModules = [
   'constraint_plan',
   'estimates',
   'expiry_plan',
+  'hiding_plan',
   'integrity_plan',
   'limit_plan',
   'plan',
