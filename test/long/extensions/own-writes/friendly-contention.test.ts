@@ -66,17 +66,18 @@ describe("a read with isolation: 'none'", alsoOnTarantool2, () => {
       expect(used).toEqual([0, 1]);
     });
 
+    async function readDuringWrite(options: object) {
+      const id = await addPromo(10);
+      let runs = 0;
+      const result = await run(async (db) => {
+        const used = await createRead(id, options)(db);
+        if (++runs === 1) await use(id);
+        return used;
+      });
+      return { runs, result };
+    }
+
     test('does not make a mutation run again', async () => {
-      async function readDuringWrite(options: object) {
-        const id = await addPromo(10);
-        let runs = 0;
-        const result = await run(async (db) => {
-          const used = await createRead(id, options)(db);
-          if (++runs === 1) await use(id);
-          return used;
-        });
-        return { runs, result };
-      }
       expect(await readDuringWrite({})).toEqual({ runs: 2, result: 1 });
       expect(await readDuringWrite(none)).toEqual({ runs: 1, result: 0 });
     });

@@ -16,6 +16,7 @@ local binding = {}
 
 --- One field in the format of a space. These keys are stored in addition to Tarantool's keys.
 ---@class FormatEntry
+---@field type string The type that Tarantool checks.
 ---@field names string[]? Further declared names of the field.
 ---@field space_names string[]? Further declared names of the space. Only the first entry has this key.
 ---@field rebuilt_from table? See catalog/space_identity.lua. Only the first entry has this key.
@@ -54,6 +55,11 @@ local binding = {}
 ---@field origin table The declared field.
 ---@field entry FormatEntry? Nil if the field is not stored yet.
 ---@field references string? The stored name of the space that the field refers to.
+---@field type table An entry of values/types.lua.
+---@field implied any The value of a row that was stored before the field.
+---@field values string[]? Those of an enum.
+---@field has_value table<string, true> For an enum.
+---@field is_lowercase boolean?
 ---@field is_serial boolean?
 ---@field is_hidden boolean? True if the field is stored, but not declared.
 ---@field is_incompatible boolean? True if the stored type cannot be converted to the declared type.

@@ -28,7 +28,7 @@ local queries = {}
 ---@field derived DerivedScope? Set if the request has derived fields (read/derived_fields.lua).
 ---@field filter table The compiled filter, including the rule of the caller (read/filter.lua).
 ---@field moment Moment? Set if the query reads earlier rows. Otherwise it sees the rows of the time when it is answered.
----@field mark ReadMark? The time of its rows (moments/marks.lua). Without `moment`, its spaces had not changed since then when it was parsed.
+---@field mark ReadMark? The time of its rows (moments/marks.lua). Without `moment`, its spaces have not changed since then.
 ---@field coverage table? The buckets to read (read/coverage.lua).
 ---@field selection table[]? The fields to send (read/selections.lua).
 ---@field max_bytes integer A page ends with the row that reaches this size. Set by the call.

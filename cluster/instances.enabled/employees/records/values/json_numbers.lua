@@ -15,7 +15,7 @@ function json_numbers.is_number(value, field_type)
     elseif field_type.number_kind == 'decimal' then
         return field_type.parse(value) ~= nil or field_type.lacks(value) ~= nil
     end
-    return value:find('^%-?%d+$') ~= nil and math.abs(tonumber(value)) >= MAX_EXACT_DOUBLE
+    return value:find('^%-?%d+$') ~= nil and math.abs(assert(tonumber(value))) >= MAX_EXACT_DOUBLE
 end
 
 -- Returns the fewest digits that give the same float, as a client sees them.
@@ -35,7 +35,7 @@ function json_numbers.convert(value, field_type)
     local kind = field_type.number_kind
     if kind == 'float' then
         local float = tonumber(value) or tonumber(tostring(value))
-        return math.abs(float) < math.huge and float or nil
+        return float and math.abs(float) < math.huge and float or nil
     elseif kind == 'decimal' and decimal.is_decimal(value) then
         return value
     elseif decimal.is_decimal(value) then
