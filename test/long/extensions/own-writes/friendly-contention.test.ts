@@ -58,7 +58,7 @@ describe("a read with isolation: 'none'", alsoOnTarantool2, () => {
   describe.each(Object.entries(reads))('%s', (_, createRead) => {
     test('sees the latest rows in a query', async () => {
       const id = await addPromo(10);
-      const used = await runQuery<'promos'>(caller, async (db) => {
+      const used = await runQuery<keyof typeof spaces>(caller, async (db) => {
         await db.promos.get(id);
         await use(id);
         return [await createRead(id, {})(db), await createRead(id, none)(db)];
