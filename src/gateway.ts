@@ -47,6 +47,7 @@ import { buildPollFields } from './records/protocol/declaration.js';
 import type { GatewayCode } from './tarantool/node-status.js';
 import { createReachReader } from './records/store/changes/history-reach.js';
 import { ReleaseFollower } from './admin/release/follower.js';
+import { installWhereMissing } from './admin/release/installer.js';
 import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
 import { createClusterSource } from './shards/cluster-source.js';
 import { OpenShards } from './shards/open-shards.js';
@@ -68,10 +69,10 @@ export interface Gateway {
   readConfigAgain(): Promise<void>;
   /**
    * Serves the spaces of `cluster`, with freshly loaded custom operations and plugins. Once the spaces, operations and
-   * plugins are known to be valid, calls `reloadNodes`, which makes the nodes apply the same config.yaml.
+   * plugins are known to be valid, calls `prepareNodes`, which makes the nodes apply the same declaration.
    * After a rejection, nothing has changed.
    */
-  readonly reload: (cluster: ClusterDefinition, reloadNodes: () => Promise<void>) => Promise<void>;
+  readonly reload: (cluster: ClusterDefinition, prepareNodes: () => Promise<void>) => Promise<void>;
   /** Tells the web pages why the saved files of the project are not served. Null after a successful reload. */
   readonly showRefusedSave: (reason: string | null) => void;
   /** The files that the custom operations and plugins have imported. */
@@ -118,6 +119,7 @@ export async function createGateway(
   const { loadExtensions, importedFiles, operationWarnings } = createExtensionLoader();
   const extensions = await loadExtensions(cluster);
   let { codeDigest } = extensions;
+  let servedCluster = cluster;
   // A test gateway gets its configuration as a string, and has no file to watch.
   const hasConfigFile = configuration.configText === undefined;
   // A gateway with local nodes follows no releases: `employee-gateway start` calls `reload` whenever a file is saved.
@@ -221,16 +223,17 @@ export async function createGateway(
     return { code: codeDigest, release: releaseFollower.followedId ?? '' };
   }
 
-  async function reload(next: ClusterDefinition, reloadNodes: () => Promise<void>): Promise<void> {
+  async function reload(next: ClusterDefinition, prepareNodes: () => Promise<void>): Promise<void> {
     assertRulesTestIssuer(next.spaces, settings);
     const nextExtensions = await loadExtensions(next);
-    await server.api.replace({ spaces: next.spaces, access: next.access, ...nextExtensions }, reloadNodes);
+    await server.api.replace({ spaces: next.spaces, access: next.access, ...nextExtensions }, prepareNodes);
     codeDigest = nextExtensions.codeDigest;
+    servedCluster = next;
     tasks.serve({ ...next, tasks: nextExtensions.tasks });
     metrics?.operations.addErrorCodes(listPresetErrorCodes(next.spaces));
   }
 
-  /** Serves a new version of the project without reloading the nodes, and logs its warnings. */
+  /** Serves a new version of the project without changing the nodes, and logs its warnings. */
   async function reloadGatewayOnly(next: ClusterDefinition): Promise<void> {
     await reload(next, async () => {});
     const permissionWarnings = [...warnOfPermissionSettings(settings, next), ...warnOfUnservedVisitors(next)];
@@ -264,6 +267,7 @@ export async function createGateway(
     if (tracing !== null) cleanups.defer(() => tracing.stop());
     cleanups.defer(() => shards.stop());
     shards.start();
+    cleanups.defer(installWhereMissing(shards, { getServed: () => servedCluster, clock, log: logger }));
     watchForChanges();
     cleanups.defer(logPauses(shards, { log: logger, isConcerned: () => isPausable(tasks.project) }));
     cleanups.defer(logRefusals(logger));

@@ -19,12 +19,13 @@ import type { TarantoolNode } from '../tarantool/node.js';
 import { sendRequest } from '../tarantool/operations.js';
 import { connectToNodeOnce } from './checks/cluster-facts.js';
 import type { EvaluateOnNode } from './node-steps.js';
+import { installWhereMissing } from './release/installer.js';
 import { scaleTimeout } from './waits.js';
 
 export interface ClusterConnectionOptions {
   /**
    * True for a command that reads or writes rows. Like a gateway, it then tells the nodes with each status poll which version of the
-   * declared spaces it uses. Other commands must leave this false: the nodes would count them as gateways, and the release of a new
+   * declared spaces it uses, and installs them on a cluster that has none. Other commands must leave this false: the nodes would count them as gateways, and the release of a new
    * config.yaml would wait for them to switch to that file.
    */
   readonly accessesRows?: boolean;
@@ -55,11 +56,13 @@ export class ClusterConnection {
   readonly configuration: Configuration;
   /** The replica sets. A cluster without sharding has one. */
   readonly shards: OpenShards;
+  readonly #accessesRows: boolean;
   #cluster: ClusterDefinition;
 
   constructor(configuration: Configuration, { accessesRows = false }: ClusterConnectionOptions = {}) {
     const { settings, cluster, login } = configuration;
     this.configuration = configuration;
+    this.#accessesRows = accessesRows;
     this.#cluster = cluster;
     this.shards = new OpenShards({
       ...settings,
@@ -92,10 +95,13 @@ export class ClusterConnection {
 
   /** Begins to connect, runs `work`, and disconnects. */
   async runConnected<T>(work: () => Promise<T>): Promise<T> {
+    const installation = { getServed: () => this.configuration.cluster, clock: systemClock, log: silentLog };
+    const stopInstalling = this.#accessesRows ? installWhereMissing(this.shards, installation) : undefined;
     try {
       this.shards.start();
       return await work();
     } finally {
+      stopInstalling?.();
       await this.shards.stop();
     }
   }

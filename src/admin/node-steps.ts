@@ -66,6 +66,13 @@ export class NodeSteps {
     return new NodeSteps(this.shards, { ...this.#options, signal: AbortSignal.any([this.signal, signal]) });
   }
 
+  /** Returns steps before each of which the node runs these Lua statements. */
+  withPreamble(statements: string): NodeSteps {
+    const evaluate: EvaluateOnNode = (node, expression, signal) =>
+      this.#options.evaluate(node, `(function() ${statements} return ${expression} end)()`, signal);
+    return new NodeSteps(this.shards, { ...this.#options, evaluate });
+  }
+
   /** Creates a tracker that reports long waits to the operator. */
   createWaitTracker(): WaitTracker {
     return new WaitTracker((text) => this.#options.report?.(text));
@@ -106,27 +113,6 @@ export class NodeSteps {
   ): Promise<NodeStepResult<Name> | undefined> {
     const attempt = await this.#call(node, prepareStepCall(step, ...args), [abandon]);
     return attempt.isDone ? attempt.result : undefined;
-  }
-
-  /** Runs a step, and repeats it after an interruption. Resolves when the step is done, or when the node is unreachable. */
-  async runWhileReachable<Name extends NodeStepName>(
-    node: string,
-    step: Name,
-    ...args: NodeStepArguments<Name>
-  ): Promise<void> {
-    const call = prepareStepCall(step, ...args);
-    const waits = this.createWaitTracker();
-    const wait = { text: node, timeoutMs: this.#timeoutMs };
-
-    while (this.isReachable(node)) {
-      const attempt = await this.#attempt(node, call);
-      if (attempt.isDone) return;
-
-      const timedOut = waits.update([wait], performance.now());
-      if (timedOut.length > 0)
-        throw new OperatorError(`${node} does not complete the command`, attempt.reasons);
-      await this.pause();
-    }
   }
 
   /** Runs a step on the leader of a shard. If that node fails or is deposed, repeats the step on the next leader. */

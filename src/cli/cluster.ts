@@ -3,6 +3,7 @@ import { ConfigWatcher } from '../config/config-watcher.js';
 import { type ClusterServiceFactory, launchLocalCluster } from '../local/launch.js';
 import { silentLog } from '../observability/log.js';
 import { waitForViews } from '../shards/observed-shards.js';
+import { hasLeaderWithSchema } from './first-response.js';
 import { runCommand } from './run-command.js';
 
 /* The program behind `npm run cluster`: runs the nodes on this machine, without a gateway. */
@@ -30,8 +31,7 @@ const observerFactory: ClusterServiceFactory = {
     return {
       shards,
       url: null,
-      // A replica set is `led` when it has a writable leader.
-      ready: (signal) => waitForViews(shards, ({ state }) => state === 'led', signal),
+      ready: (signal) => waitForViews(shards, hasLeaderWithSchema, signal),
       stop: async () => {
         await configWatcher.stop();
         await shards.stop();

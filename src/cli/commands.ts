@@ -12,6 +12,13 @@ import { nodeCommands } from './nodes/commands.js';
 import { defineTimeoutOption } from './nodes/timeout.js';
 import { taskCommands } from './tasks/commands.js';
 
+const confirmTypeOption = {
+  '--confirm-type': {
+    placeholder: 'space.field',
+    description: 'Confirm that custom code is ready for another type of this field. Repeatable',
+  },
+};
+
 const developmentCommands: CommandDefinitions = {
   init: {
     summary: 'Create a project in this folder',
@@ -61,6 +68,7 @@ const developmentCommands: CommandDefinitions = {
         description: 'Start from the backup or the archive in this folder. DATA_DIR must not contain data',
       },
       ...restoreOptions,
+      ...confirmTypeOption,
     },
     example: 'start --from backups/monday',
     // `start` loads .env itself, and takes no settings from another `start`.
@@ -106,13 +114,6 @@ const developmentCommands: CommandDefinitions = {
     example: 'schema',
     projectSettings: 'always',
     load: async () => (await import('./schema.js')).runSchemaCommand,
-  },
-};
-
-const confirmTypeOption = {
-  '--confirm-type': {
-    placeholder: 'space.field',
-    description: 'Confirm that custom code is ready for another type of this field. Repeatable',
   },
 };
 
@@ -200,10 +201,17 @@ const deploymentCommands: CommandDefinitions = {
   },
   release: {
     summary: 'Apply changed files without a restart',
-    details: 'Each node and each gateway loads the files from its own host.',
+    details: 'Each gateway loads the files from its own host. The nodes get the spaces from this command.',
     options: { ...confirmTypeOption, ...defineTimeoutOption('release'), ...operatorOptions },
     example: 'release --timeout 120',
     load: async () => (await import('./release.js')).runReleaseCommand,
+  },
+  upgrade: {
+    summary: 'Prepare the cluster for the nodes of this version',
+    details: 'Run it before you restart the nodes with a new package. It changes no space and no row.',
+    options: operatorOptions,
+    example: 'upgrade --password-file secret',
+    load: async () => (await import('./upgrade.js')).runUpgradeCommand,
   },
   topology: {
     summary: 'Show the nodes, the leader and replication',

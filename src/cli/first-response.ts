@@ -95,6 +95,6 @@ function isReportedByLeader(error: ResponseError, { spaces, shards }: ProbeOptio
   });
 }
 
-function hasLeaderWithSchema(view: ReplicaSetView): boolean {
+export function hasLeaderWithSchema(view: ReplicaSetView): boolean {
   return findLeaderStatus(view)?.schemaVersion != null;
 }

@@ -10,6 +10,7 @@ import { describeCodeVersions, listGatewayCode } from '../admin/release/gateway-
 import { reportPlanProgress } from '../admin/release/leader-progress.js';
 import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
 import { locatePlanMessages, planRelease, type ReleasePlan } from '../admin/release/plan.js';
+import { reloadNodes } from '../admin/nodes/reload.js';
 import { Release } from '../admin/release/release.js';
 import { listUnconfirmed } from '../admin/release/retyped-fields.js';
 import { findRulesWithoutIssuer, issuerRuleAdvice } from '../auth/issuer-rules.js';
@@ -27,6 +28,7 @@ import { checkPlugins } from '../graphql/plugins.js';
 import { summarizeRuleMistakes } from '../records/model/rule-mistakes.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { listAllNodes } from '../shards/observed-shards.js';
+import { previousRelease, protocolVersion } from '../tarantool/protocol-version.js';
 import { warnOfReturningKinds } from '../tasks/admin/followers.js';
 import { type OperatorSession, runAsOperator } from './cluster-command.js';
 import type { CommandArguments } from './command-arguments.js';
@@ -70,18 +72,19 @@ export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown):
     if (plan.obstacles.length > 0)
       throw new OperatorError('Nothing was released', ['first remove what is in the way']);
 
-    const { hash, variant } = connection.configuration.cluster.declaration;
+    const { hash } = plan.declaration;
     const { spaces } = connection.configuration.cluster;
     const timeoutMs = parseTimeoutMs(args, 'release');
     const workTimeoutMs = args.has('--timeout') ? timeoutMs : extendForSpaces(timeoutMs, spaces);
-    // `--timeout` applies to each kind of wait: for an unreachable node, for the file to be read, and for replication.
+    // `--timeout` applies to each kind of wait: for a file to be read, and for replication.
     const timeouts = {
-      absenceMs: timeoutMs,
       agreementMs: workTimeoutMs,
       replicationMs: workTimeoutMs,
       isTotal: args.has('--timeout'),
     };
-    const release = new Release({ nodes, hash, variant, plan, timeouts, codeDigest });
+    // The same file can raise memtx.memory for a rebuild.
+    const beforeStoring = () => reloadNodes(nodes, workTimeoutMs);
+    const release = new Release({ nodes, plan, timeouts, codeDigest, beforeStoring });
     await showReportedProgress(terminal, 'Preparing the nodes', (onProgress) => release.begin(onProgress));
     await showReportedProgress(terminal, 'Switching the gateways', (onProgress) =>
       release.switchGateways(onProgress),
@@ -90,7 +93,7 @@ export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown):
       release.finish(onProgress),
     );
 
-    const remainingWork = describeRemainingWork(release, outcome, nodes);
+    const remainingWork = describeRemainingWork(outcome);
     const codeDifferences = describeCodeDifferences(outcome, codeDigest);
     const locate = await readMessageLocator(connection.configuration.cluster);
     for (const line of [
@@ -102,7 +105,7 @@ export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown):
       terminal.say(terminal.paint('yellow', line));
     if (remainingWork.length > 0) {
       terminal.say(
-        `Released ${hash} in part. The remaining steps run automatically when all nodes and gateways have the file`,
+        `Released ${hash} in part. The remaining steps run automatically when all gateways have the file`,
       );
       return exitCodes.failure;
     }
@@ -138,20 +141,10 @@ function describeUnseenGateways({ silentGateways }: ReleaseOutcome): readonly st
   });
 }
 
-/** Returns a line for each node, older declaration and step that keeps the release from being complete. */
-function describeRemainingWork(
-  release: Release,
-  outcome: ReleaseOutcome,
-  nodes: NodeSteps,
-): readonly string[] {
+/** Returns a line for each older declaration and step that keeps the release from being complete. */
+function describeRemainingWork(outcome: ReleaseOutcome): readonly string[] {
   const { waiting: waitingSteps, gateways: hashesOfGateways } = outcome;
   const lines: string[] = [];
-  for (const { name } of listAllNodes(nodes.shards)) {
-    const hasMissedFile = release.outdatedNodes.includes(name);
-    const holdsUpSteps = waitingSteps.length > 0 && !nodes.isReachable(name);
-    if (hasMissedFile || holdsUpSteps)
-      lines.push(`${name} is unreachable: start it with this file, or release again`);
-  }
   for (const hash of hashesOfGateways)
     lines.push(
       `Gateways still have the declaration ${hash}: see their logs, or put the files on their hosts`,
@@ -194,6 +187,7 @@ function runWithPrintedPlan(
     const { connection, terminal } = session;
     const { cluster } = connection.configuration;
     assertSafeOptions(cluster);
+    assertUpgradedNodes(session.nodes);
     const nodes = session.nodes.withTimeout(parseTimeoutMs(args, 'release'));
     const project = await readOrReport(() => inspectProject(connection.configuration));
     if (project === null) return exitCodes.invalidUsage;
@@ -224,6 +218,17 @@ function runWithPrintedPlan(
     terminal.say(renderPlan(plan, { breaks, spaces: cluster.spaces, paint: terminal.paint }));
     return command(plan, { ...session, nodes }, project);
   });
+}
+
+/** @throws OperatorError if a node runs the previous release, which takes the spaces from its own file */
+function assertUpgradedNodes({ shards }: NodeSteps): void {
+  const older = listAllNodes(shards).filter(
+    ({ status }) => status !== null && status.protocol < protocolVersion,
+  );
+  if (older.length === 0) return;
+  throw new OperatorError(`Version ${previousRelease} runs on ${older.map(({ name }) => name).join(', ')}`, [
+    'use the command of that version, or first complete the upgrade: docs/upgrading.md',
+  ]);
 }
 
 /** A command can have only config.yaml, as on the host of a node. Then only the gateways know whether there is custom code. */
@@ -291,7 +296,10 @@ function addLocalFindings(
     ],
     warnings: [
       ...plan.warnings,
-      ...unreachableNodes.map(({ name }) => `${name} is unreachable: the later steps will wait for it`),
+      ...unreachableNodes.map(
+        ({ name }) =>
+          `${name} is unreachable: it gets the declaration when it is back, but reads its file only at a restart`,
+      ),
       ...describeFindings(optionFindings, 'warning'),
       // Mistakes in rules and options are already listed above.
       ...omitRuleAndOptionWarnings(projectWarnings, cluster),

@@ -3,7 +3,6 @@ import { ConfigError } from '../base/errors.js';
 import { surviveUnhandledRejections } from '../extensions/unhandled-rejections.js';
 import { type ClusterServiceFactory, launchLocalCluster, type StartBackup } from '../local/launch.js';
 import { describeLoggedError } from '../local/messages.js';
-import { waitForViews } from '../shards/observed-shards.js';
 import { isAnyShardPaused, isPausable, pauseMessage } from '../tasks/pause.js';
 import { parseRestoreChoices } from './backup/restore-choices.js';
 import { restoreOptions } from './backup/restore-options.js';
@@ -14,7 +13,10 @@ import { readOrReport, type Shutdown } from './run-command.js';
 
 /** `employee-gateway start`: runs the nodes as child processes, and the gateway in this process. */
 export async function runStartCommand(args: CommandArguments, shutdown: Shutdown): Promise<number> {
-  const launchOptions = await readOrReport(() => ({ backup: parseBackup(args) }));
+  const launchOptions = await readOrReport(() => ({
+    backup: parseBackup(args),
+    confirmedTypes: args.getValues('--confirm-type'),
+  }));
   if (launchOptions === null) return exitCodes.invalidUsage;
   return launchLocalCluster(shutdown, gatewayFactory, launchOptions);
 }
@@ -47,18 +49,14 @@ const gatewayFactory: ClusterServiceFactory = {
     const url = replaceWildcardHost(listenUrl);
     const { shards } = gateway;
 
-    async function waitUntilReady(signal: AbortSignal): Promise<void> {
-      await waitForFirstResponse(url, { spaces: cluster.spaces, shards, signal });
-      // The query of `waitForFirstResponse` does not reach a shard that has no buckets yet. So also wait until each shard is `led`:
-      // it has a writable leader.
-      await waitForViews(shards, ({ state }) => state === 'led', signal);
-    }
+    const ready = (signal: AbortSignal) =>
+      waitForFirstResponse(url, { spaces: cluster.spaces, shards, signal });
 
     function listWarnings(): readonly string[] {
       return isAnyShardPaused(shards) && isPausable(gateway.tasks.project) ? [pauseMessage] : [];
     }
 
-    return { shards, url, gateway, ready: waitUntilReady, listWarnings, stop: () => gateway.stop() };
+    return { shards, url, gateway, ready, listWarnings, stop: () => gateway.stop() };
   },
 };
 

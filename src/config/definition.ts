@@ -10,16 +10,18 @@ import { asObject, isObject } from '../base/json.js';
 import { summarizeSpaceNames } from '../base/repeated-warnings.js';
 import { runAtOnce, type SlicedWork } from '../base/slices.js';
 import type { Isolation } from '../extensions/declaration.js';
+import type { DeclarationSource, NodeSettings } from '../records/declaration/compile.js';
 import { parseDeclarationInSlices } from '../records/declaration/declaration.js';
 import { parseRemovedSpaces } from '../records/declaration/former-names.js';
 import { hashDeclaration } from '../records/declaration/hash.js';
 import { addMissingRules } from '../records/declaration/missing-rules.js';
-import { computeVariant, type DeclarationId } from '../records/declaration/variant.js';
+import { computeVariant } from '../records/declaration/variant.js';
 import { summarizeRuleMistakes } from '../records/model/rule-mistakes.js';
 import { listDeclaredSpaces, type Space } from '../records/model/space.js';
 import { checkSources } from './config-sources.js';
 import {
   checkRecordsSettings,
+  collectNodeSettings,
   hasRecordsRole,
   getConfiguredIsolation,
   getRecordsRoleSettings,
@@ -54,12 +56,8 @@ export interface ClusterContent {
   readonly spaces: readonly Space[];
   /** The permissions of visitors, users and roles; null if config.yaml has no `access`. */
   readonly access: DeclaredAccess | null;
-  /** The keys `spaces` (`given`), `access` and `removed_spaces` as they are written in config.yaml, and their hash. */
-  readonly declaration: DeclarationId & {
-    readonly given: unknown;
-    readonly givenAccess: unknown;
-    readonly removedSpaces?: readonly string[];
-  };
+  readonly declaration: DeclarationSource;
+  readonly nodeSettings: NodeSettings;
   /** The default isolation level of custom mutations; undefined if config.yaml sets no level. */
   readonly isolation?: Isolation | undefined;
   /** The lowest `rebuild_min_rows` of the nodes; undefined if a node lacks that key. */
@@ -171,6 +169,7 @@ function* interpretRoleSettings(
     | 'spaces'
     | 'access'
     | 'declaration'
+    | 'nodeSettings'
     | 'warnings'
     | 'isSelectOnly'
     | 'isolation'
@@ -213,7 +212,7 @@ function* interpretRoleSettings(
   for (const problem of modeProblems) report(`roles_cfg["roles.records"].${problem}`);
   if (isSelectOnly && removedSpaces.length > 0)
     reportSetting('removed_spaces', 'is not for select-only mode: only nodes with roles.records drop spaces');
-  // In select-only mode no node reads the declaration, so `{{ }}` in its strings does no harm.
+  // In select-only mode no node gets the file with the declaration, so `{{ }}` in its strings does no harm.
   const templateWarnings = isSelectOnly ? [] : warnOfTemplates(declaration, 'spaces');
   const wildcardWarnings = new AccessPolicy({ spaces: parsed.spaces, access }).warnOfWithheldPermissions();
 
@@ -240,6 +239,7 @@ function* interpretRoleSettings(
       ...(givenRemovals !== undefined && { removedSpaces }),
     },
     warnings: [...warnOfClosedSpaces(spaces), ...parsed.warnings, ...templateWarnings, ...wildcardWarnings],
+    nodeSettings: collectNodeSettings(instances),
     isSelectOnly,
     isolation: isolations.find((level) => level !== undefined),
     rebuildMinRows: findLowest(instances.map((instance) => getSetting(instance, 'rebuild_min_rows'))),
@@ -301,7 +301,7 @@ function warnOfTemplates(value: unknown, path: string): readonly string[] {
   if (isObject(value))
     return Object.entries(value).flatMap(([key, item]) => warnOfTemplates(item, `${path}.${key}`));
   return [
-    `${path}: Tarantool 3.6 and later read {{ }} as a variable, and replace it or stop with "Unknown variable"; write the string without double braces`,
+    `${path}: Tarantool 3.6 and later read {{ }} as a variable, and can stop with "Unknown variable"; write the string without double braces`,
   ];
 }
 

@@ -1,5 +1,8 @@
+import { isDeepStrictEqual } from 'node:util';
 import { asObject } from '../base/json.js';
 import { isolationLevels, type Isolation } from '../extensions/declaration.js';
+import type { NodeSettings } from '../records/declaration/compile.js';
+import type { Instance } from './instances.js';
 import { checkLimit, checkRetention } from './retention-settings.js';
 import { roleKeys } from './role-keys.js';
 import { type ConfigMap, valueAt } from './scopes.js';
@@ -19,6 +22,21 @@ export function hasRecordsRole(options: ConfigMap): boolean {
 
 export const getRecordsRoleSettings = (options: ConfigMap): ConfigMap =>
   asObject(valueAt(options, 'roles_cfg', recordsRole));
+
+/** Returns the settings that the nodes apply. Lua would read null as a value, so a key without a value is left out. */
+function pickNodeSettings({ options }: Instance): object {
+  const { changes, idempotency_max_records, idempotency_ttl, rebuild_min_rows } =
+    getRecordsRoleSettings(options);
+  const settings = { changes, idempotency_max_records, idempotency_ttl, rebuild_min_rows };
+  return JSON.parse(JSON.stringify(settings, (_, value) => value ?? undefined));
+}
+
+export function collectNodeSettings(instances: readonly Instance[]): NodeSettings {
+  const entries = instances.map((instance) => [instance.name, pickNodeSettings(instance)] as const);
+  const settings = entries[0]?.[1] ?? {};
+  const differing = entries.filter(([, ofNode]) => !isDeepStrictEqual(ofNode, settings));
+  return { settings, settingsByNode: Object.fromEntries(differing) };
+}
 
 const settingNames = Object.keys(roleKeys);
 

@@ -9,7 +9,7 @@ import {
 /** The default of `idempotency_ttl` in storage/outcomes.lua, in seconds. */
 export const defaultIdempotencyTtl = 600;
 
-/** The settings that roles/records.lua accepts. */
+/** The settings of `roles.records`. */
 export const roleKeys = {
   access: {
     type: 'any',

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 /**
  * Returns the path of the applied configuration: a copy of the last valid config.yaml. The nodes of `employee-gateway start` read
- * this copy, so that they can restart while config.yaml itself has a mistake.
+ * their options from this copy, so that they can restart while config.yaml itself has a mistake.
  */
 export const getAppliedConfigPath = (dataDir: string): string => join(dataDir, 'applied-config.yaml');
 

@@ -5,6 +5,7 @@ import { mergeRepeatedWarnings } from '../base/repeated-warnings.js';
 import { checkAccessMode, decideWebFeatures } from '../config/access-mode.js';
 import type { Address } from '../base/address.js';
 import { type Configuration, readConfiguration } from '../config/configuration.js';
+import { readConfigText } from '../config/cluster-config.js';
 import { loadDotEnv } from '../config/dot-env.js';
 import { assertSafeOptions } from '../config/options/unsafe-options.js';
 import type { Settings } from '../config/settings.js';
@@ -18,8 +19,8 @@ import type { RestoreChoices } from '../admin/backup/restore-nodes.js';
 import { measureLocalLoad } from '../admin/load-progress.js';
 import { extendForSpaces, runWhileProgressing } from '../admin/waits.js';
 import { installTarantoolPackage } from '../node-setup/debian-package.js';
-import { warnOfNamesTakenSinceLastRun } from './last-run.js';
 import type { LocalNodes } from './local-nodes.js';
+import type { LocalReleases } from './local-releases.js';
 import {
   createNodeExitError,
   describeNodeExit,
@@ -54,7 +55,7 @@ interface ClusterService {
   readonly url: string | null;
   /** The gateway to reload when a file of the project is saved; absent for an observer. */
   readonly gateway?: ReloadableGateway;
-  /** Resolves when every shard has a writable leader. Rejects with the signal's reason. */
+  /** Resolves when the service can be used. Every shard has a leader with the declaration by then. Rejects with the signal's reason. */
   ready(signal: AbortSignal): Promise<void>;
   /** Returns what the user must know about the state of the ready cluster. */
   listWarnings?(): readonly string[];
@@ -83,6 +84,12 @@ export interface StartBackup extends RestoreChoices {
   readonly folder: string;
 }
 
+interface LaunchOptions {
+  readonly backup?: StartBackup | undefined;
+  /** The values of `--confirm-type`. */
+  readonly confirmedTypes?: readonly string[];
+}
+
 interface LaunchContext {
   readonly configuration: Configuration;
   readonly plan: NodePlan;
@@ -93,6 +100,7 @@ interface LaunchContext {
   /** The cleanup steps, which run in reverse order when the launch ends. */
   readonly releases: AsyncDisposableStack;
   readonly backup: StartBackup | undefined;
+  readonly confirmedTypes: readonly string[];
   /** True if the environment names config.yaml, so that the nodes need not be those of the working directory's project. */
   readonly isConfigNamed: boolean;
 }
@@ -104,7 +112,7 @@ interface LaunchContext {
 export async function launchLocalCluster(
   shutdown: Shutdown,
   factory: ClusterServiceFactory,
-  { backup }: { backup?: StartBackup | undefined } = {},
+  { backup, confirmedTypes = [] }: LaunchOptions = {},
 ): Promise<number> {
   const isConfigNamed = isVariableSet(process.env, 'CLUSTER_CONFIG');
   // .env is loaded into the environment of the process, because custom operations and nodes read it too.
@@ -143,6 +151,7 @@ export async function launchLocalCluster(
       shutdown,
       releases,
       backup,
+      confirmedTypes,
       isConfigNamed,
     });
     return 0;
@@ -163,7 +172,6 @@ function printWarnings(terminal: Terminal, warnings: readonly string[]): void {
 /** Checks the access settings of the gateway, and generates the TypeScript types for the project's code. Resolves to warnings. */
 async function prepareGateway(configuration: Configuration): Promise<readonly string[]> {
   const warnings = [...checkAccessMode(configuration)];
-  warnings.push(...(await warnOfNamesTakenSinceLastRun(configuration)));
   try {
     // The types are written before a mistake in the project's code can fail the start, so that an editor can show that mistake.
     await writeSpaceTypes(configuration.cluster);
@@ -199,7 +207,16 @@ async function runCluster(context: LaunchContext): Promise<void> {
   releases.defer(() => service.stop());
   shards = service.shards;
 
-  await waitUntilReady(service, { nodes, nodeExited: nodeExit.signal }, context);
+  const localReleases = await openLocalReleases(service, context);
+  const starting = { nodes, shards: service.shards, nodeExited: nodeExit.signal };
+  const waitForLeaders = (signal: AbortSignal) =>
+    waitForViews(service.shards, ({ state }) => state === 'led', signal);
+  await waitForNodes({ ...starting, label: 'Waiting for a leader', wait: waitForLeaders }, context);
+  await localReleases.applyAtStart();
+  await waitForNodes(
+    { ...starting, label: 'Preparing the spaces', wait: (signal) => service.ready(signal) },
+    context,
+  );
   const startupSeconds = measureSecondsSinceCommand();
   await waitForFollowers(service, shutdown);
   const viewAsLink = await describeViewAsLink(configuration, service.url);
@@ -219,7 +236,7 @@ async function runCluster(context: LaunchContext): Promise<void> {
   releases.defer(stopSupervising);
   nodeExit.stopWatching();
 
-  await runUntilShutdown(service, context);
+  await runUntilShutdown(service, localReleases, context);
 }
 
 /** Returns a signal that is aborted, with an error for the user, when a node exits unexpectedly. */
@@ -278,13 +295,14 @@ async function planBackupRestoration({
 /** Resolves at shutdown. Until then, reloads the gateway, if there is one, whenever a file of the project is saved. */
 async function runUntilShutdown(
   { shards, gateway }: ClusterService,
+  localReleases: LocalReleases,
   { configuration, terminal, shutdown }: LaunchContext,
 ): Promise<void> {
   const { signal } = shutdown;
   if (gateway !== undefined) {
-    // Loaded only now, because the first response does not need the code of releases.
+    // Loaded only now, because the first response does not need it.
     const { ProjectWatcher } = await import('./project-watcher.js');
-    const watcher = new ProjectWatcher({ configuration, shards, gateway, terminal, signal });
+    const watcher = new ProjectWatcher({ configuration, shards, gateway, localReleases, terminal, signal });
     await watcher.run();
   } else if (!signal.aborted) {
     await once(signal, 'abort');
@@ -297,26 +315,52 @@ function listLatestLeaders(shards: ObservedShards): readonly string[] {
   return leaders.filter((leader) => leader !== null);
 }
 
-/** With many spaces, the leader is soon elected, and most of the wait is for the spaces. */
-const describeWait = (spaceCount: number): string =>
-  spaceCount < 50 ? 'Waiting for a leader' : `Waiting for a leader to prepare ${spaceCount} spaces`;
+async function openLocalReleases(
+  { shards }: ClusterService,
+  { configuration, terminal, confirmedTypes, shutdown: { signal } }: LaunchContext,
+): Promise<LocalReleases> {
+  // Loaded on demand, because the nodes start only after all static imports.
+  const { LocalReleases } = await import('./local-releases.js');
+  const { cluster, settings } = configuration;
+  const text = await readConfigText(cluster.path);
+  const print = (line: string) => {
+    if (!signal.aborted) terminal.say(terminal.paint('yellow', line));
+  };
+  return new LocalReleases({
+    shards,
+    cluster,
+    text,
+    dataDir: settings.dataDir,
+    confirmedTypes,
+    signal,
+    print,
+  });
+}
 
-/** Rejects with OperatorError when a node exits, or if the nodes have stopped loading data and still have no leader. */
-async function waitUntilReady(
-  service: ClusterService,
-  { nodes, nodeExited }: { nodes: LocalNodes; nodeExited: AbortSignal },
+interface StartingNodes {
+  readonly nodes: LocalNodes;
+  readonly shards: ObservedShards;
+  readonly nodeExited: AbortSignal;
+  readonly label: string;
+  /** Rejects with the signal's reason. */
+  readonly wait: (signal: AbortSignal) => Promise<void>;
+}
+
+/** Rejects with OperatorError when a node exits, or if the nodes have stopped making progress before `wait` has resolved. */
+async function waitForNodes(
+  { nodes, shards, nodeExited, label, wait }: StartingNodes,
   { configuration, terminal, shutdown }: LaunchContext,
 ): Promise<void> {
   const timeoutMs = extendForSpaces(startTimeoutMs, configuration.cluster.spaces);
   const waitForService = (timedOut: AbortSignal) =>
-    service.ready(AbortSignal.any([shutdown.signal, nodeExited, timedOut]));
+    wait(AbortSignal.any([shutdown.signal, nodeExited, timedOut]));
   const waitWhileLoading = (onProgress: ReportProgress) =>
     runWhileProgressing(waitForService, {
       measure: () => measureLocalLoad([...nodes.pids.values()], { timeoutMs, onProgress }),
-      createError: (wait) => createStartTimeoutError(service.shards, wait, configuration.settings.dataDir),
+      createError: (waited) => createStartTimeoutError(shards, waited, configuration.settings.dataDir),
     });
   try {
-    await showReportedProgress(terminal, describeWait(configuration.cluster.spaces.length), waitWhileLoading);
+    await showReportedProgress(terminal, label, waitWhileLoading);
   } catch (error) {
     nodeExited.throwIfAborted();
     throw error;

@@ -7,13 +7,12 @@ import { type Configuration, validateConfiguration } from '../config/configurati
 import { warnOfPermissionSettings } from '../config/permission-settings.js';
 import { getErrorMessage } from '../base/errors.js';
 import type { Gateway } from '../gateway.js';
-import { asObject } from '../base/json.js';
 import { getOperationsFolder } from '../extensions/load.js';
 import { findSources } from '../extensions/sources.js';
 import { writeSpaceTypes } from '../extensions/space-types.js';
 import { type ObservedShards, listReplicaSetViews } from '../shards/observed-shards.js';
 import type { Terminal } from '../base/terminal.js';
-import { NodeReloader } from './node-reloader.js';
+import type { LocalReleases } from './local-releases.js';
 import { describeUnsafeDeclarations } from './unsafe-declarations.js';
 import { omitLine } from '../config/message-locations.js';
 
@@ -29,6 +28,7 @@ interface ProjectWatcherOptions {
   readonly configuration: Configuration;
   readonly shards: ObservedShards;
   readonly gateway: ReloadableGateway;
+  readonly localReleases: LocalReleases;
   readonly terminal: Terminal;
   /** Aborted when the process shuts down. */
   readonly signal: AbortSignal;
@@ -47,7 +47,6 @@ interface ReloadFailure {
  */
 export class ProjectWatcher {
   readonly #options: ProjectWatcherOptions;
-  readonly #nodeReloader: NodeReloader;
   #printedWarnings: readonly string[];
   /** Why the last save was not applied; null if it was applied. */
   #failure: ReloadFailure | null = null;
@@ -55,25 +54,15 @@ export class ProjectWatcher {
   #dotEnvHandledUntil = performance.timeOrigin;
 
   constructor(options: ProjectWatcherOptions) {
-    const { configuration, shards, signal } = options;
     this.#options = options;
-    const { cluster, settings } = configuration;
-    this.#nodeReloader = new NodeReloader({
-      shards,
-      cluster,
-      signal,
-      dataDir: settings.dataDir,
-      print: (line) => this.#print('yellow', line),
-    });
     // The launcher has already printed these warnings.
-    this.#printedWarnings = configuration.warnings.map(omitLine);
+    this.#printedWarnings = options.configuration.warnings.map(omitLine);
   }
 
   /** Watches until the process shuts down. */
   async run(): Promise<void> {
     this.#printNewWarnings(this.#options.configuration.cluster);
-    await this.#reportErasuresAtStart();
-    void this.#nodeReloader.showWorkAtStart();
+    void this.#options.localReleases.showWorkAtStart();
 
     const initialVersion = await readProjectVersion(this.#options);
     let previousFingerprint = initialVersion.fingerprint;
@@ -96,7 +85,6 @@ export class ProjectWatcher {
       }
 
       await this.#reportDotEnvChange();
-      await this.#nodeReloader.reloadOutdatedNodes().catch((error: unknown) => this.#printError(error));
     }
   }
 
@@ -112,7 +100,7 @@ export class ProjectWatcher {
   }
 
   async #reload(): Promise<void> {
-    const { configuration, gateway } = this.#options;
+    const { configuration, gateway, localReleases } = this.#options;
     const { path } = configuration.cluster;
     const clusterState = this.#describeClusterState();
     try {
@@ -123,7 +111,7 @@ export class ProjectWatcher {
       // The TypeScript types are written before a mistake in the project's code can fail the reload, so that an editor can show
       // that mistake.
       await writeSpaceTypes(cluster).catch((error: unknown) => this.#printError(error));
-      await this.#nodeReloader.apply(cluster, text, (reloadNodes) => gateway.reload(cluster, reloadNodes));
+      await localReleases.applySaved(cluster, text, (prepareNodes) => gateway.reload(cluster, prepareNodes));
 
       this.#failure = null;
       gateway.showRefusedSave(null);
@@ -136,25 +124,6 @@ export class ProjectWatcher {
       const isRepeated = message === this.#failure?.message;
       if (!isRepeated) this.#print('yellow', message);
       this.#failure = { message, clusterState };
-    }
-  }
-
-  /**
-   * Warns of the fields and spaces that the nodes erase, because config.yaml lists them as removed. Normally a reload gives
-   * this warning, but there was no reload if the user added that entry while nothing was running.
-   */
-  async #reportErasuresAtStart(): Promise<void> {
-    const { declaration } = this.#options.configuration.cluster;
-    // `given` is the section `spaces` as it is written in config.yaml.
-    const declaredSpaces = Object.values(asObject(declaration.given));
-    const hasRemovedFields = declaredSpaces.some((space) => 'removed' in asObject(space));
-    if (!hasRemovedFields && declaration.removedSpaces === undefined) return;
-
-    try {
-      const warnings = await this.#nodeReloader.describeErasuresAtStart();
-      for (const warning of warnings) this.#print('yellow', warning);
-    } catch (error) {
-      this.#printError(error);
     }
   }
 

@@ -210,7 +210,7 @@ export function isSetUp(node: NodeView | undefined): boolean {
   if (node?.reach !== 'reachable' || node.status === null) return false;
 
   const { awaitsGrants, schemaVersion, readOnlyReason } = node.status;
-  // The leader stores the first schema version after the grants, so a follower with that version has them.
+  // The leader stores the first schema version after the grants and the spaces, so a follower with that version has them.
   const hasGrants = awaitsGrants !== true && schemaVersion !== null;
   // Tarantool calls a node an orphan until it has synced with its peers, so grants can still arrive by replication.
   const isCatchingUp = readOnlyReason === 'orphan';

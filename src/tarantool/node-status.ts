@@ -62,8 +62,10 @@ export interface NodeStatus {
   readonly handover?: { readonly term: number; readonly cause: (typeof handoverCauses)[number] } | undefined;
   /** The version of the Lua application; absent for a select-only node. */
   readonly packageVersion?: string | undefined;
-  /** Absent for a select-only node. */
+  /** Absent for a select-only node, and until the node has a declaration. */
   readonly declaration?: DeclarationStatus | undefined;
+  /** Present while the cluster has no declaration that the node can load: what an operator must do. */
+  readonly lacksDeclaration?: string | undefined;
   /** Sorted by path; absent if there are no problems. The list of the leader is the most complete. */
   readonly declarationProblems?: readonly ReportedDeclarationProblem[] | undefined;
   /** Absent unless the cluster is sharded. */
@@ -94,11 +96,13 @@ export interface RegisteredMember {
   readonly name: string | null;
 }
 
-/** The declared spaces in the config.yaml that a node has loaded. */
+/** The stored declaration that a node serves as its own. */
 export interface DeclarationStatus {
   readonly hash: string;
   /** Tells apart the declarations with that hash. */
   readonly variant?: string | undefined;
+  /** Also changes with the settings of the role and the initial rows. Absent for a node of the previous release. */
+  readonly digest?: string | undefined;
   /** The time since the node loaded the declaration. */
   readonly ageSeconds: number;
   /** True while the node works through rows to prepare its declaration for the gateways. Otherwise absent. */
@@ -257,6 +261,7 @@ const declarationSchema = z
   .object({
     hash: text,
     variant: text.optional(),
+    digest: text.optional(),
     age: z.number(),
     is_preparing: z.boolean().optional(),
     of_gateways: z.array(text).max(100).default([]),
@@ -352,6 +357,7 @@ const statusSchema = z
     handover_cause: z.enum(handoverCauses).optional().catch(undefined),
     package_version: text.optional(),
     declaration: declarationSchema.optional(),
+    lacks_declaration: text.optional(),
     declaration_problems: problemsSchema.nullish(),
     buckets: bucketsSchema.nullish(),
     fiber_failures: z.array(fiberFailureSchema).optional(),
@@ -373,6 +379,7 @@ const statusSchema = z
       wall_time,
       trusted_time,
       package_version,
+      lacks_declaration,
       declaration_problems,
       buckets,
       fiber_failures,
@@ -384,6 +391,7 @@ const statusSchema = z
     }): NodeStatus => ({
       ...otherFields,
       packageVersion: package_version,
+      lacksDeclaration: lacks_declaration,
       declarationProblems: declaration_problems ?? undefined,
       buckets: buckets ?? undefined,
       fiberFailures: fiber_failures,

@@ -16,6 +16,7 @@ const functionsByOperation = {
   test_texts: 'records.get',
   measure_log_reach: 'records.get',
   write: 'records.write',
+  install: 'records.write',
   announce: 'records.write',
   tasks: 'records.write',
   failed_keys: 'records.write',

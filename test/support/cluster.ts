@@ -11,7 +11,7 @@ import { findTestTarantool } from './tarantool.js';
 /** Which cluster a test wants; three nodes with the shipped names otherwise. */
 export interface ClusterOptions extends Pick<
   PrivateClusterOptions,
-  'names' | 'adjust' | 'links' | 'hasOwnClocks'
+  'names' | 'adjust' | 'links' | 'hasOwnClocks' | 'storesDeclaration'
 > {
   /** The errors in the logs of the nodes that the test provokes. */
   readonly expectedErrors?: RegExp;
@@ -43,11 +43,14 @@ export const withSettings = (settings: object): Adjust =>
     'spaces' in settings ? { ...settings, spaces: withOpenSpaces(settings.spaces) } : settings,
   );
 
-/** The first leader is writable before it has granted all functions. A gateway waits for that, but a test calls the nodes directly. */
+/** The first leader is writable before it has granted all functions and created the spaces. A gateway waits for that, but a test calls the nodes directly. */
 async function waitForGrants(cluster: PrivateCluster): Promise<void> {
   async function haveAllGrants(): Promise<boolean> {
     const statuses = await Promise.all(cluster.names.map((name) => cluster.status(name)));
-    return statuses.every(({ awaitsGrants }) => awaitsGrants !== true);
+    return statuses.every(
+      ({ awaitsGrants, declaration, schemaVersion }) =>
+        awaitsGrants !== true && (declaration === undefined || schemaVersion !== null),
+    );
   }
   await waitFor('all nodes have the grants', haveAllGrants, { timeoutMs: 30_000 });
 }

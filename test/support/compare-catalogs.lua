@@ -7,10 +7,18 @@ if package.loaded['records.releases.version'] ~= tested_version then
     return nil
 end
 
+local active = require('records.releases.active')
+local stored = require('records.releases.stored')
+
+if stored.find_current() == nil then
+    return nil
+elseif not stored.is_followed() then
+    return 'the node has not activated the current declaration'
+end
+
 local ffi = require('ffi')
 local fiber = require('fiber')
 local json = require('json')
-local own_file = require('records.releases.own_file')
 
 -- Hundreds of spaces can take longer than the second for which Tarantool 3 lets a fiber run.
 local SLICE_SECONDS = 60
@@ -24,12 +32,12 @@ local IS_SINGLETON = {
 }
 
 local IGNORED_KEYS = {
-    -- The input of a catalog, of which a stored declaration has only the essence; its owner; and caches that are filled on use.
-    of_space = {'origin', 'entry', 'rows', 'source', 'catalog', 'constraints', 'join_indexes', 'memo', 'orders', 'results'},
+    -- The input of a catalog; its owner; and caches that are filled on use.
+    of_space = {'origin', 'catalog', 'constraints', 'join_indexes', 'memo', 'orders', 'results'},
     of_field = {'origin', 'encoded_default'},
 }
 
--- Returns a function like require() that loads the modules of the catalog and of the parser again.
+-- Returns a function like require() that loads the modules of the catalog and of the declaration again.
 local function new_loader()
     local loaded = {}
     local environment = setmetatable({}, {__index = _G})
@@ -62,7 +70,7 @@ local function start_fresh_instance()
     end
 
     local spaces = load('records.catalog.spaces')
-    spaces.configure(spaces.parse(own_file.given))
+    spaces.configure(load('records.catalog.declarations').load(stored.find_current()), {})
     return load
 end
 
@@ -83,10 +91,10 @@ end
 
 local function list_catalogs(load)
     local spaces = load('records.catalog.spaces')
-    return {spaces.catalog(own_file.hash), unpack(spaces.other_catalogs())}
+    return {spaces.catalog(active.hash), unpack(spaces.other_catalogs())}
 end
 
--- Returns all that an instance knows. The first catalog is that of config.yaml.
+-- Returns all that an instance knows. The first catalog is that of the node.
 local function collect_knowledge(load)
     local knowledge = {catalogs = {}, formats = {}}
     for i, catalog in ipairs(list_catalogs(load)) do

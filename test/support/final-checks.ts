@@ -61,7 +61,7 @@ async function expectCurrentCatalogs(cluster: PrivateCluster, name: string): Pro
   });
 }
 
-/** Tests declare spaces that the nodes refuse, or edit their config.yaml directly. */
+/** Tests declare spaces that the nodes refuse, or have not released their config.yaml. */
 function unlessUnsupported(error: unknown): null {
   if (error instanceof NodeError && error.code === 'UNSUPPORTED') return null;
   throw error;

@@ -14,6 +14,7 @@ import type { TarantoolBinary } from '../../src/node-setup/tarantool-binary.js';
 import type { TarantoolNode } from '../../src/tarantool/node.js';
 import type { NodeStatus } from '../../src/tarantool/node-status.js';
 import type { Reply } from '../../src/tarantool/reply.js';
+import { storeOnLeader } from './declarations.js';
 import { DirectConnections, findLeader } from './direct-connections.js';
 import { findFreePorts } from './free-ports.js';
 import { Links } from './network/links.js';
@@ -32,6 +33,8 @@ export interface PrivateClusterOptions {
   readonly links?: 'direct' | 'proxied';
   /** Gives each node a wall clock of its own, which `WallClocks` sets. */
   readonly hasOwnClocks?: boolean;
+  /** `never`: only commands, gateways and `storeDeclaration` store it. By default, each start of a whole shard does, like `start`. */
+  readonly storesDeclaration?: 'at each start' | 'never';
   /** Runs before the nodes are stopped. `stop` rejects with its error. */
   readonly beforeStop?: ((cluster: PrivateCluster) => Promise<void>) | undefined;
 }
@@ -40,6 +43,7 @@ const defaultNames = ['instance001', 'instance002', 'instance003'];
 const callTimeoutMs = 5_000;
 /** Followers notice within milliseconds that a port is open again, and so must the links to it. */
 const portPollMs = 5;
+const declarationPollMs = 20;
 /** Tarantool looks in dozens of places for a replacement of each module. That is a third of the CPU time of a node's start. */
 const withoutOverrides = { TT_OVERRIDE_BUILTIN: 'false' };
 
@@ -52,6 +56,7 @@ interface PrivateClusterDeps {
   readonly tarantool: TarantoolBinary;
   readonly nodes: LocalNodes;
   readonly links: Links | null;
+  readonly storesDeclaration: PrivateClusterOptions['storesDeclaration'];
   readonly beforeStop: PrivateClusterOptions['beforeStop'];
 }
 
@@ -67,6 +72,8 @@ export class PrivateCluster {
   readonly #deaths = new Map<NodeProcess, string>();
   /** Processes whose ports are polled until they are open. */
   readonly #starting = new Set<NodeProcess>();
+  /** The shards whose next leader gets the declaration of config.yaml. */
+  readonly #undeclaredShards = new Set<string>();
 
   private constructor(deps: PrivateClusterDeps) {
     this.#deps = deps;
@@ -131,6 +138,7 @@ export class PrivateCluster {
       tarantool,
       nodes: new LocalNodes(commands, await findParentDeathWrapper()),
       links,
+      storesDeclaration: options.storesDeclaration,
       beforeStop: options.beforeStop,
     });
   }
@@ -222,13 +230,21 @@ export class PrivateCluster {
 
   /** Starts nodes that are not running. Does not wait until they are reachable. */
   async restart(...names: readonly string[]): Promise<void> {
-    const { nodes, links } = this.#deps;
+    const { nodes, links, definition, storesDeclaration } = this.#deps;
+    const stoppedShards = definition.replicaSets.filter(
+      (shard) =>
+        shard.nodes.some(({ name }) => names.includes(name)) &&
+        shard.nodes.every(({ name }) => !this.running.includes(name)),
+    );
+
     for (const process of await nodes.start(names)) {
       void process.exited.then((exit) => this.#recordExit(process, exit));
       if (links === null) continue;
       void process.exited.then(() => links.refuseTo(process.name));
       void this.#acceptWhenListening(process.name);
     }
+    if (storesDeclaration === 'never' || definition.isSelectOnly) return;
+    for (const { name } of stoppedShards) void this.#declareWhenLed(name);
   }
 
   dataDirectory(name: string): string {
@@ -268,7 +284,7 @@ export class PrivateCluster {
       nodes.add(buildNodeCommand(tarantool, { name, dataDir, configPath: definition.path }, process.env));
   }
 
-  /** Adjusts the configuration of all nodes, each from its next start, and of the gateway. Only without proxies. */
+  /** Adjusts config.yaml. The nodes get its options at their next start, and its spaces by a release. Only without proxies. */
   async reconfigure(adjust = this.#deps.adjust): Promise<void> {
     await this.#rewrite(this.definition.nodes, adjust);
   }
@@ -318,9 +334,56 @@ export class PrivateCluster {
     return this.#connections.statuses(this.running.filter((name) => names.includes(name)));
   }
 
-  /** The writable leader with the highest term, if a majority follows it. */
+  /** The writable leader with the highest term, if a majority follows it, and if it has created the spaces that it was given. */
   async leader(): Promise<string | null> {
-    return findLeader(await this.truth(), this.names.length);
+    if (this.#undeclaredShards.size > 0) return null;
+    const statuses = await this.truth();
+    const leader = findLeader(statuses, this.names.length);
+    const status = statuses.find(({ name }) => name === leader);
+    const isServing = status?.schemaVersion !== null || status.declaration === undefined;
+    return isServing ? leader : null;
+  }
+
+  /** True from the start of a whole shard until its nodes serve the declaration of config.yaml. */
+  awaitsDeclaration(shard: string): boolean {
+    return this.#undeclaredShards.has(shard);
+  }
+
+  async #declareWhenLed(shard: string): Promise<void> {
+    if (this.#undeclaredShards.has(shard)) return;
+    this.#undeclaredShards.add(shard);
+    // A test can stop any node at any time. If the declaration never arrives, the test misses its leader.
+    const isDeclared = () => this.#tryToDeclare(shard).catch(() => false);
+    while (this.running.length > 0 && !(await isDeclared())) await delay(declarationPollMs);
+    this.#undeclaredShards.delete(shard);
+  }
+
+  /**
+   * Stores the declaration of config.yaml on these shards, as a release would, but without its refusals and without switching the
+   * gateways. Resolves when the nodes that respond serve it. The leaders can still be changing their spaces.
+   */
+  async storeDeclaration(shards = this.definition.replicaSets.map(({ name }) => name)): Promise<void> {
+    for (const shard of shards)
+      await waitFor(`${shard} has the declaration`, () => this.#tryToDeclare(shard), { timeoutMs: 30_000 });
+  }
+
+  /** True if the leader has stored the declaration, and its followers serve it. */
+  async #tryToDeclare(shard: string): Promise<boolean> {
+    const definition = await readClusterConfig(this.definition.path);
+    const names =
+      definition.replicaSets.find(({ name }) => name === shard)?.nodes.map(({ name }) => name) ?? [];
+    const statuses = await this.truth(names);
+    const leader = statuses.filter(({ writable }) => writable).toSorted((a, b) => b.term - a.term)[0];
+    if (leader === undefined) return false;
+
+    const digest = await storeOnLeader(leader, {
+      definition,
+      evaluate: (node, chunk) => this.evaluate(node, chunk),
+    });
+    const followers = (await this.truth(names)).filter((status) => status.leader === leader.name);
+    return followers.every(
+      (status) => status.protocol < leader.protocol || status.declaration?.digest === digest,
+    );
   }
 
   /** Resolves when there is a leader, other than `not`. */

@@ -91,6 +91,7 @@ export async function waitForBalance(cluster: PrivateCluster, options: { timeout
 /** Resolves to the writable leader of a shard. */
 export async function waitForShardLeader(cluster: PrivateCluster, shard: string): Promise<string> {
   const names = nodesOf(cluster, shard);
-  const find = async () => findLeader(await cluster.truth(names), names.length);
+  const find = async () =>
+    cluster.awaitsDeclaration(shard) ? null : findLeader(await cluster.truth(names), names.length);
   return waitFor(`${shard} has a leader`, find, { timeoutMs: 30_000 });
 }

@@ -32,7 +32,7 @@ import {
   isBareSnapshot,
   type OpenedShard,
   type OpenBackupOptions,
-  openShard,
+  convertShard,
   withScratch,
 } from './scratch-copy.js';
 import { findRestoreTargets, type ShardWithTarget } from './targets.js';
@@ -178,7 +178,7 @@ async function prepareShards(job: RestoreJob, scratch: string): Promise<readonly
     const members = target.members.filter(({ name }) => job.restoredNodes.includes(name));
     if (members.length === 0) continue;
 
-    const opened = await openShard(shard, { ...job, scratch, target });
+    const opened = await convertShard(shard, { ...job, scratch, target });
     // A single snapshot file has no bucket count, so only its loaded data reveals that it comes from a sharded cluster.
     const isUnexpectedlySharded = opened.buckets.length > 0 && job.manifest.bucketCount === null;
     if (isUnexpectedlySharded)

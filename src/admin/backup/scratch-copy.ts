@@ -7,7 +7,10 @@ import { getErrorMessage, OperatorError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
 import { backupComparisonSchema } from './comparison.js';
 import { measureFile, selectSnapshotFiles, type ShardBackup } from './manifest.js';
-import { spaceLayoutSchema } from '../steps/step-results.js';
+import type { ClusterDefinition } from '../../config/cluster-config.js';
+import { compileStoredSources } from '../release/upgrade.js';
+import { spaceLayoutSchema, storedSourceSchema } from '../steps/step-results.js';
+import type { UpgradeRequest } from '../steps/step-table.js';
 import type { TarantoolBinary } from '../../node-setup/tarantool-binary.js';
 import { getMemoryLimit, runScript, type ScriptOptions } from './tarantool-script.js';
 import type { RestoreTarget } from './targets.js';
@@ -24,8 +27,12 @@ export interface OpenBackupOptions extends ScriptOptions {
 
 interface OpenShardOptions extends OpenBackupOptions {
   readonly scratch: string;
-  /** The replica set to rewrite the data for. Absent if the backup is only read. */
-  readonly target?: RestoreTarget;
+}
+
+interface RestoreShardOptions extends OpenShardOptions {
+  readonly cluster: ClusterDefinition;
+  /** The replica set to rewrite the data for. */
+  readonly target: RestoreTarget;
 }
 
 type ShardToOpen = Pick<ShardBackup, 'name' | 'files' | 'time' | 'declaration'> & {
@@ -48,6 +55,8 @@ const openedShardSchema = z.object({
   nextIds: z.array(z.object({ space: z.string(), id: z.string().optional() })).default([]),
 });
 export type OpenedShard = z.infer<typeof openedShardSchema>;
+
+const upgradeNeedSchema = z.object({ sourcesToUpgrade: z.array(storedSourceSchema).optional() });
 
 /** True for a backup that was made by hand: a single snapshot file, whose name has 20 digits, without a manifest. */
 export const isBareSnapshot = (path: string): boolean => /(^|\/)\d{20}\.snap$/.test(path);
@@ -76,12 +85,28 @@ export function explainFileError(cause: unknown): never {
   throw new OperatorError('Cannot read or write a file', [getErrorMessage(cause)], { cause });
 }
 
-/**
- * Checks the files of a shard, copies them to `scratch`/SHARD, and has Tarantool read all of their rows. With a target, the
- * resulting `files` belong to that replica set. Rejects with OperatorError.
- */
+/** Checks the files of a shard, copies them to `scratch`/SHARD, and has Tarantool read all of their rows. Rejects with OperatorError. */
 export async function openShard(shard: ShardToOpen, options: OpenShardOptions): Promise<OpenedShard> {
-  const { target } = options;
+  return openedShardSchema.parse(await runOpenScript(shard, options));
+}
+
+/** Like `openShard`, but the resulting `files` belong to the target, and have its declaration. */
+export async function convertShard(shard: ShardToOpen, options: RestoreShardOptions): Promise<OpenedShard> {
+  const output = await runOpenScript(shard, options);
+  const { sourcesToUpgrade } = upgradeNeedSchema.parse(output);
+  if (sourcesToUpgrade === undefined) return openedShardSchema.parse(output);
+
+  // The backup is of an earlier release, whose declarations must be compiled here.
+  await rm(join(options.scratch, shard.name), { recursive: true });
+  const upgrade = await compileStoredSources(sourcesToUpgrade, options.cluster);
+  return openedShardSchema.parse(await runOpenScript(shard, { ...options, upgrade }));
+}
+
+async function runOpenScript(
+  shard: ShardToOpen,
+  options: OpenShardOptions & { readonly target?: RestoreTarget; readonly upgrade?: UpgradeRequest },
+): Promise<unknown> {
+  const { target, upgrade } = options;
   const writerUuid = await copyToScratch(shard, options);
 
   const request = {
@@ -91,14 +116,14 @@ export async function openShard(shard: ShardToOpen, options: OpenShardOptions): 
     time: shard.time === '' ? undefined : Date.parse(shard.time) / 1000,
     // The data can record several versions of the declared spaces, each with a hash. The script must find the version that was in
     // use, and gets two hints: the hash in the manifest, and the hash of the target's config.yaml.
-    likelyHashes: [shard.declaration, target?.declarationHash].filter((hash) => hash !== undefined),
+    likelyHashes: [shard.declaration, target?.declaration.hash].filter((hash) => hash !== undefined),
     // `source` is the node that has written the snapshot.
     target: target && { ...target, source: writerUuid },
+    upgrade,
   };
   const folder = join(options.scratch, shard.name);
   const script = { name: 'backup/open.lua', folder, request, subject: `the backup of ${shard.name}` };
-  const output = await runScript(script, options);
-  return openedShardSchema.parse(JSON.parse(output));
+  return JSON.parse(await runScript(script, options));
 }
 
 /**
@@ -107,7 +132,7 @@ export async function openShard(shard: ShardToOpen, options: OpenShardOptions): 
  */
 async function copyToScratch(
   shard: ShardToOpen,
-  { folder, scratch, target }: OpenShardOptions,
+  { folder, scratch, target }: OpenShardOptions & { readonly target?: RestoreTarget },
 ): Promise<string | undefined> {
   let writerUuid: string | undefined;
   for (const { name, sha256 } of shard.files) {

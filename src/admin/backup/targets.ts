@@ -5,10 +5,12 @@ import { isLoopbackHost } from '../../auth/loopback.js';
 import { asObject } from '../../base/json.js';
 import { formatPlainQuantity } from '../../base/quantities.js';
 import { type ClusterDefinition, readConfigText } from '../../config/cluster-config.js';
+import { compileConfig } from '../../config/compiled-config.js';
 import { findReplicaSets, type Instance, joinItemNames } from '../../config/instances.js';
 import { asText, type ConfigMap, valueAt } from '../../config/scopes.js';
 import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';
 import { OperatorError } from '../../base/errors.js';
+import type { CompiledDeclaration } from '../../records/declaration/compile.js';
 import type { BackupManifest, ShardBackup } from './manifest.js';
 
 /** The replica set of config.yaml that one shard of a backup is restored into. backup/open.lua receives it as JSON. */
@@ -23,14 +25,7 @@ export interface RestoreTarget {
   readonly shards: Readonly<Record<string, string>>;
   /** Undefined without sharding. `index` is the option `sharding.shard_index`. */
   readonly sharding: { readonly bucketCount: number; readonly index: unknown } | undefined;
-  /** The key `spaces` of config.yaml, not parsed. */
-  readonly spaces: unknown;
-  /** The key `access` of config.yaml, not parsed. */
-  readonly access: unknown;
-  /** The key `removed_spaces` of config.yaml. */
-  readonly removedSpaces?: readonly string[] | undefined;
-  /** The hash of these three keys. */
-  readonly declarationHash: string;
+  readonly declaration: CompiledDeclaration;
   /** The number of generated ids to skip. */
   readonly idGap: number;
 }
@@ -53,6 +48,7 @@ interface ShardPair {
 interface TargetContext {
   readonly manifest: BackupManifest;
   readonly cluster: ClusterDefinition;
+  readonly declaration: CompiledDeclaration;
   readonly idGap: number;
   readonly newShardNames: RestoreTarget['shards'];
 }
@@ -78,7 +74,7 @@ export async function findRestoreTargets(
   const newShardNames = Object.fromEntries(
     pairs.map(({ shard, replicaSet }) => [shard.name, replicaSet.name]),
   );
-  const context = { manifest, cluster, idGap, newShardNames };
+  const context = { manifest, cluster, declaration: await compileConfig(cluster), idGap, newShardNames };
   return pairs.map((pair) => ({ shard: pair.shard, target: buildTarget(pair, context) }));
 }
 
@@ -99,9 +95,9 @@ function pairShards(
 
 function buildTarget(
   { shard, replicaSet }: ShardPair,
-  { manifest, cluster, idGap, newShardNames }: TargetContext,
+  { manifest, cluster, declaration, idGap, newShardNames }: TargetContext,
 ): RestoreTarget {
-  const { bucketCount, declaration } = cluster;
+  const { bucketCount } = cluster;
   const instances = replicaSet.instances.filter((instance) => !isAnonymous(instance));
   // The members get copies of the same data, so the options of the first member supply the users and the sharding for all.
   const options = instances[0]?.options ?? {};
@@ -112,7 +108,7 @@ function buildTarget(
   const uuidInputs = [
     manifest.id,
     shard.name,
-    declaration.hash,
+    declaration.summary.digest,
     String(idGap),
     joinItemNames(instances),
     ...Object.keys(logins.users),
@@ -136,10 +132,7 @@ function buildTarget(
     logins,
     shards: newShardNames,
     sharding: bucketCount === null ? undefined : { bucketCount, index: shardIndex },
-    spaces: declaration.given,
-    access: declaration.givenAccess,
-    removedSpaces: declaration.removedSpaces,
-    declarationHash: declaration.hash,
+    declaration,
     idGap,
   };
 }

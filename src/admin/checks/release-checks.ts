@@ -1,4 +1,7 @@
-import { type DeclarationId, isSameDeclaration } from '../../records/declaration/variant.js';
+import { runAtOnce } from '../../base/slices.js';
+import type { ClusterDefinition } from '../../config/cluster-config.js';
+import { compileDeclaration } from '../../records/declaration/compile.js';
+import { isSameDeclaration } from '../../records/declaration/variant.js';
 import { joinItemNames } from '../../config/instances.js';
 import { listOtherDeclarations } from '../../observability/other-declarations.js';
 import { describeCodeVersions, listGatewayCode } from '../release/gateway-code.js';
@@ -8,7 +11,8 @@ import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './f
 /** The time within which a release is expected to finish, without its work on rows. The alert DeclarationsDiffer waits just as long. */
 const maxReleaseSeconds = 300;
 
-const releaseAdvice = 'put the same config.yaml on the hosts, and run employee-gateway release';
+const releaseAdvice =
+  'put the same config.yaml on the hosts of the gateways, and run employee-gateway release';
 
 /** Checks that the nodes of all shards run the same code and the same declaration. A declaration is identified by its hash. */
 export const releaseChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
@@ -18,9 +22,10 @@ export const releaseChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
       const nodes = listReachableNodes(facts);
       const problems = [
         ...findDifferentPackages(nodes),
+        ...findMissingDeclarations(nodes),
         ...findDifferentDeclarations(nodes),
         ...findDifferentCode(nodes),
-        ...warnOfUnreleasedFile(nodes, facts.cluster.declaration),
+        ...warnOfUnreleasedFile(nodes, facts.cluster),
       ];
       if (problems.length > 0) return problems;
 
@@ -46,6 +51,15 @@ function findDifferentPackages(nodes: readonly ReachableNode[]): readonly CheckV
   ];
 }
 
+/** Only a warning for an empty cluster, which gets its declaration from the first gateway. */
+function findMissingDeclarations(nodes: readonly ReachableNode[]): readonly CheckVerdict[] {
+  const lacking = nodes.filter(({ status }) => status.lacksDeclaration !== undefined);
+  const [first] = lacking;
+  if (first?.status.lacksDeclaration === undefined) return [];
+  const createFinding = first.status.schemaVersion === null ? warning : error;
+  return [createFinding(`no rows are served by ${joinItemNames(lacking)}`, first.status.lacksDeclaration)];
+}
+
 function findDifferentDeclarations(nodes: readonly ReachableNode[]): readonly CheckVerdict[] {
   const declarations = nodes.flatMap(({ status }) => status.declaration ?? []);
   // Declarations differ during each release. So a difference is only a warning while some node has loaded its declaration recently.
@@ -54,7 +68,8 @@ function findDifferentDeclarations(nodes: readonly ReachableNode[]): readonly Ch
     mayBeReleasing ? warning(`${text} (a release can be in progress)`, fix) : error(text, fix);
   const findings: CheckVerdict[] = [];
 
-  const nodesByHash = Map.groupBy(nodes, ({ status }) => status.declaration?.hash ?? 'none reported');
+  const servingNodes = nodes.filter(({ status }) => status.declaration !== undefined);
+  const nodesByHash = Map.groupBy(servingNodes, ({ status }) => status.declaration?.hash ?? '');
   if (nodesByHash.size > 1) {
     findings.push(createFinding(`the declarations differ: ${describeGroups(nodesByHash)}`, releaseAdvice));
   }
@@ -84,13 +99,27 @@ function findDifferentCode(nodes: readonly ReachableNode[]): readonly CheckVerdi
 }
 
 /** Warns if no node runs the declaration of the local config.yaml. */
-function warnOfUnreleasedFile(nodes: readonly ReachableNode[], file: DeclarationId): readonly CheckVerdict[] {
+function warnOfUnreleasedFile(
+  nodes: readonly ReachableNode[],
+  cluster: ClusterDefinition,
+): readonly CheckVerdict[] {
   const running = nodes.flatMap(({ status }) => status.declaration ?? []);
-  if (running.length === 0 || running.some((declaration) => isSameDeclaration(declaration, file))) return [];
+  const same = running.filter((declaration) => isSameDeclaration(declaration, cluster.declaration));
+  if (running.length > 0 && same.length === 0)
+    return [
+      warning(
+        `no node has the declaration of CLUSTER_CONFIG, ${cluster.declaration.hash}`,
+        `see what it changes with employee-gateway plan; then ${releaseAdvice}`,
+      ),
+    ];
+
+  const digests = same.flatMap(({ digest }) => digest ?? []);
+  if (digests.length === 0 || digests.includes(runAtOnce(compileDeclaration(cluster)).summary.digest))
+    return [];
   return [
     warning(
-      `no node has the declaration of CLUSTER_CONFIG, ${file.hash}`,
-      `see what it changes with employee-gateway plan; then ${releaseAdvice}`,
+      'CLUSTER_CONFIG has other settings of roles.records, or other initial rows, than the cluster has stored',
+      'run employee-gateway release',
     ),
   ];
 }

@@ -76,7 +76,7 @@ export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
   },
 };
 
-/** After a start or a restore with a changed config.yaml, no release holds the gateways back until the rebuild has ended. */
+/** After `start` or `restore` with a changed config.yaml, no release holds the gateways back until the rebuild has ended. */
 function checkRebuilds(facts: ClusterFacts): readonly CheckVerdict[] {
   const declarations = listReachableNodes(facts).flatMap(({ status }) => status.declaration ?? []);
   const doGatewaysWait = listOtherDeclarations(declarations).length > 0;

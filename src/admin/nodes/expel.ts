@@ -1,8 +1,9 @@
 import { OperatorError } from '../../base/errors.js';
 import type { NodeView } from '../../replicaset/view.js';
-import { listAllNodes, type ObservedShards } from '../../shards/observed-shards.js';
+import type { ObservedShards } from '../../shards/observed-shards.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { ListedMember } from '../steps/step-results.js';
+import { reloadNodes } from './reload.js';
 import { waitForReplication } from './wait.js';
 
 type Shard = ObservedShards['all'][number];
@@ -10,8 +11,6 @@ type Shard = ObservedShards['all'][number];
 interface Expulsion {
   /** The name or the replica id of the node to remove. */
   readonly node: string;
-  /** The hash of the spaces that are declared in the config.yaml which the command has read. */
-  readonly hash: string;
   readonly timeoutMs: number;
 }
 
@@ -20,7 +19,7 @@ interface Expulsion {
  * of the replica set. Resolves to false if the shard does not know the node. Rejects with OperatorError.
  */
 export async function expelFromShard(steps: NodeSteps, shard: Shard, expulsion: Expulsion): Promise<boolean> {
-  const { node, hash, timeoutMs } = expulsion;
+  const { node, timeoutMs } = expulsion;
   const nodes = steps.withTimeout(timeoutMs);
 
   const members = await listMembers(nodes, shard);
@@ -28,10 +27,7 @@ export async function expelFromShard(steps: NodeSteps, shard: Shard, expulsion: 
   // A node that has never joined is not registered, but the other nodes can have it in their configuration.
   if (registrations.length === 0 && !isConfiguredPeer(shard, node)) return false;
 
-  const obstacles = [
-    ...findObstaclesInShard(shard, node, registrations),
-    ...findObstaclesToReload(nodes.shards, hash),
-  ];
+  const obstacles = findObstaclesInShard(shard, node, registrations);
   if (obstacles.length > 0) throw new OperatorError(`Cannot expel ${node}`, obstacles);
 
   // The result is not needed: this call only makes sure that there is a leader. The reload below lowers the quorum, which must not
@@ -39,7 +35,7 @@ export async function expelFromShard(steps: NodeSteps, shard: Shard, expulsion: 
   await nodes.runOnLeader(shard, 'members.list');
 
   // The nodes of other shards also connect to the expelled node, so all shards reload.
-  for (const { name } of listAllNodes(nodes.shards)) await nodes.runWhileReachable(name, 'release.reload');
+  await reloadNodes(nodes, timeoutMs);
   await waitForReplication({ all: [shard] }, { timeoutMs, signal: nodes.signal });
 
   await unregister(nodes, shard, { ...expulsion, uuid: registrations[0]?.uuid });
@@ -103,11 +99,4 @@ function findObstaclesInShard(
   return configuredNodes
     .filter(({ reach }) => reach !== 'reachable')
     .map(({ name }) => `${name} is unreachable: start it, or remove it from config.yaml, too`);
-}
-
-/** Reports the nodes whose spaces differ from config.yaml. A reload would change those spaces without the checks of a release. */
-function findObstaclesToReload(shards: ObservedShards, hash: string): readonly string[] {
-  return listAllNodes(shards)
-    .filter(({ status }) => status !== null && status.declaration?.hash !== hash)
-    .map(({ name }) => `${name} has other spaces than config.yaml: first run employee-gateway release`);
 }

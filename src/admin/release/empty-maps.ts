@@ -1,6 +1,6 @@
 /*
- * Lua has one empty table for `{}` and `[]`, and Tarantool 3.8 forgets which of them config.yaml had. So a node can return the
- * rule `{ notes: {} }` as `{ notes: [] }`, which is a mistake.
+ * Lua has one empty table for `{}` and `[]`, and Tarantool 3.8 forgets which of them config.yaml had. So a node of 0.11.0 can have
+ * stored the rule `{ notes: {} }` as `{ notes: [] }`, which is a mistake.
  */
 import { isObject } from '../../base/json.js';
 import { ruleKinds } from '../../records/model/space.js';

@@ -17,7 +17,7 @@ interface ReleaseFollowerOptions {
 /**
  * Reloads a running gateway when `employee-gateway release` announces a release in the status of the leader. An announcement has a unique
  * id, and the hash of a declaration. If the file on this host has another hash, the gateway reloads only when the announced file has
- * arrived. A gateway that the nodes refuse also reloads without an announcement, as after a restart of the nodes with another file.
+ * arrived. A gateway that the nodes refuse also reloads without an announcement, as after a restore with another file.
  */
 export class ReleaseFollower {
   readonly #options: ReleaseFollowerOptions;

@@ -6,7 +6,7 @@ import type { NodeSteps } from '../node-steps.js';
 import type { NodeStepResult } from '../steps/step-table.js';
 import { ProcessedRows } from './processed-rows.js';
 
-/** How far the leader of a shard has applied its file. */
+/** How far the leader of a shard has applied its declaration. */
 export type LeaderProgress = NodeStepResult<'release.progress'> & {
   readonly shard: NodeSteps['shards']['all'][number];
   readonly leader: string;
@@ -43,7 +43,7 @@ function hasEnded(progress: LeaderProgress): boolean {
   return progress.remaining.length === 0 || hasFailedStep(progress);
 }
 
-/** Resolves when each leader has made the changes of its own file, or has failed to. Reports their work meanwhile. */
+/** Resolves when each leader has made the changes of its declaration, or has failed to. Reports their work meanwhile. */
 export async function waitForChanges(nodes: NodeSteps, onProgress: ReportProgress): Promise<void> {
   const processedRows = new ProcessedRows();
   for (;;) {

@@ -22,7 +22,6 @@ const copyMicroseconds = 70;
 
 const stageTitles = {
   [releaseStages.atOnce]: 'At once',
-  [releaseStages.nodesAgree]: 'When all nodes have the file',
   [releaseStages.allAgree]: 'When all gateways have the file',
 };
 
@@ -102,7 +101,7 @@ function describeOrder({ steps, spacesWithFirstRule }: ReleasePlan): readonly st
   const hasImmediateSteps = steps.some(({ stage }) => stage === releaseStages.atOnce);
   if (hasImmediateSteps)
     rulesLine +=
-      ' Requests that use new spaces or fields fail until the nodes have the file: release those additions first, and the rules afterwards.';
+      ' Requests that use new spaces or fields fail until the nodes have them: release those additions first, and the rules afterwards.';
   return [...lines, rulesLine];
 }
 

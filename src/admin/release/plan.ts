@@ -1,10 +1,10 @@
-import { isDeepStrictEqual } from 'node:util';
 import { parseAccess } from '../../auth/declared-access.js';
-import { asObject } from '../../base/json.js';
 import { runInSlices } from '../../base/slices.js';
 import { sortDistinct } from '../../base/sort-distinct.js';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
+import { compileConfig } from '../../config/compiled-config.js';
 import type { LocateMessage } from '../../config/message-locations.js';
+import { type CompiledDeclaration, omitUnchangedSpaces } from '../../records/declaration/compile.js';
 import { parseDeclarationInSlices } from '../../records/declaration/declaration.js';
 import { hashDeclaration } from '../../records/declaration/hash.js';
 import { computeVariant } from '../../records/declaration/variant.js';
@@ -17,20 +17,18 @@ import { describeGrantChanges } from './access/grant-changes.js';
 import { matchSpaces } from './access/matches.js';
 import { findWidenings } from './access/widenings.js';
 import { describeDerivedChanges } from './derived-changes.js';
-import { restoreEmptyMaps } from './empty-maps.js';
 import { findMergedClaims } from './merged-claims.js';
 import { findRetypedFields, type RetypedField } from './retyped-fields.js';
 import { warnOfStoredValues } from './stored-values.js';
 import { findTakenNames } from './taken-names.js';
 
-/**
- * When a change to the stored spaces may run: at once, when all nodes have the new config.yaml, or when all gateways have it too.
- * schema/agreement.lua has the same numbers.
- */
-export const releaseStages = { atOnce: 1, nodesAgree: 2, allAgree: 3 } as const;
+/** When a change may run: at once, or when all gateways have the new config.yaml. schema/agreement.lua has the same numbers. */
+export const releaseStages = { atOnce: 1, allAgree: 2 } as const;
 
 /** What a release would do. A release applies the spaces of a changed config.yaml to a running cluster. */
 export interface ReleasePlan {
+  /** What the release stores. It can omit the spaces that the leaders have already. */
+  readonly declaration: CompiledDeclaration;
   /** The changes to the stored spaces. */
   readonly steps: readonly PlannedStep[];
   /** The problems that prevent the release. */
@@ -57,24 +55,23 @@ export interface ReleasePlan {
 interface PlanOptions {
   /** True to test the stored rows against all constraints, and not only against new ones. */
   readonly testsAllConstraints?: boolean;
-  /** The file that the leaders probably have. If they do, only the changed spaces are sent, and other spaces can lack a layout. */
-  readonly applied?: ClusterDefinition;
+  /** The file whose declaration the leaders probably have. If they do, only the changed spaces are sent, and other spaces can lack a layout. */
+  readonly applied?: ClusterDefinition | undefined;
 }
 
 /** Asks the leader of each shard for its plan, and merges the plans. Changes nothing. Rejects with OperatorError. */
 export async function planRelease(
   nodes: NodeSteps,
-  { declaration, spaces, access, rebuildMinRows, memtxMemory }: ClusterDefinition,
+  cluster: ClusterDefinition,
   { testsAllConstraints = false, applied }: PlanOptions = {},
 ): Promise<ReleasePlan> {
+  const { declaration, spaces, access, rebuildMinRows, memtxMemory } = cluster;
   const request = {
-    spaces: declaration.given,
-    access: declaration.givenAccess,
-    removed_spaces: declaration.removedSpaces,
+    declaration: await compileConfig(cluster),
     tests_all: testsAllConstraints,
     settings: { rebuild_min_rows: rebuildMinRows, memtx_memory: memtxMemory },
   };
-  const { plans, running, currentSpaces } =
+  const { plans, sent, running, currentSpaces } =
     (await planChanges(nodes, request, applied)) ?? (await planWhole(nodes, request));
   const layouts = mergeLayouts(plans.flatMap((plan) => plan.layouts));
   const newlyRuledSpaces = listDeclaredSpaces(spaces).filter((space) => getsFirstRule(space, currentSpaces));
@@ -83,13 +80,14 @@ export async function planRelease(
   const matchesToTest = testsAllConstraints ? matchSpaces([], spaces, layouts) : matches;
   const valueWarnings = await warnOfStoredValues(nodes, matchesToTest, layouts);
   const obstaclesOfLeaders = sortDistinct(plans.flatMap(({ obstacles }) => obstacles));
-  const before = { spaces: currentSpaces, access: parseAccess(plans[0]?.current_access).access };
+  const before = { spaces: currentSpaces, access: parseAccess(running.access).access };
   const steps = mergeSteps(plans.flatMap((plan) => plan.steps));
   // A leader can have found the same values already.
   const obstaclesInRows =
     obstaclesOfLeaders.length > 0 ? obstaclesOfLeaders : await findMergedClaims(nodes, matches, layouts);
 
   return {
+    declaration: sent,
     steps,
     obstacles: [...obstaclesInRows, ...(await runInSlices(findTakenNames(currentSpaces, spaces)))],
     warnings: [
@@ -98,10 +96,11 @@ export async function planRelease(
     ],
     addedConstraints: plans.flatMap((plan) => plan.added_constraints),
     layouts,
-    currentSpaces: identifySpaces(running) === identifySpaces(declaration.given) ? spaces : currentSpaces,
+    currentSpaces:
+      identifySpaces(running.spaces) === identifySpaces(declaration.given) ? spaces : currentSpaces,
     widenings: findWidenings(matches),
     grantChanges: describeGrantChanges({ before, after: { spaces, access } }, matches),
-    derivedChanges: describeDerivedChanges({ running, next: declaration.given }, matches),
+    derivedChanges: describeDerivedChanges({ running: running.spaces, next: declaration.given }, matches),
     retypedFields: findRetypedFields(matches),
     spacesWithFirstRule: newlyRuledSpaces.map(({ name }) => name),
   };
@@ -125,44 +124,46 @@ const identifySpaces = (given: unknown): string => computeVariant(given, hashDec
 
 interface LeaderPlans {
   readonly plans: readonly ShardPlan[];
-  /** The key `spaces` of the config.yaml that the leaders have. */
-  readonly running: unknown;
+  readonly sent: CompiledDeclaration;
+  /** The keys of the config.yaml whose declaration the leaders have. */
+  readonly running: { readonly spaces: unknown; readonly access?: unknown };
   readonly currentSpaces: readonly Space[];
 }
 
-/** Sends only the spaces that differ from `applied`. Resolves to null if a leader has another file. */
+async function askLeaders(nodes: NodeSteps, request: PlanRequest): Promise<readonly ShardPlan[]> {
+  const replies = await Promise.all(
+    nodes.shards.all.map((shard) => nodes.runOnLeader(shard, 'release.plan', request)),
+  );
+  return replies.flatMap(({ result }) => result ?? []);
+}
+
+/** Sends only the spaces that differ from `applied`. Resolves to null if a leader has another declaration. */
 async function planChanges(
   nodes: NodeSteps,
   request: PlanRequest,
   applied: ClusterDefinition | undefined,
 ): Promise<LeaderPlans | null> {
-  if (applied?.declaration.variant === undefined) return null;
+  if (applied === undefined) return null;
 
-  const running = asObject(applied.declaration.given);
-  const entries = Object.entries(asObject(request.spaces));
-  const changed = new Map(entries.filter(([name, entry]) => !isDeepStrictEqual(entry, running[name])));
-  const changes = {
+  const compiled = await compileConfig(applied);
+  const sent = omitUnchangedSpaces(request.declaration, compiled);
+  const plans = await askLeaders(nodes, {
     ...request,
-    spaces: Object.fromEntries(changed),
-    unchanged_names: entries.map(([name]) => name).filter((name) => !changed.has(name)),
-    running_variant: applied.declaration.variant,
-  };
-  const replies = await Promise.all(
-    nodes.shards.all.map((shard) => nodes.runOnLeader(shard, 'release.plan_changes', changes)),
-  );
-  const plans = replies.flatMap(({ result }) => result ?? []);
-  return plans.length === replies.length ? { plans, running, currentSpaces: applied.spaces } : null;
+    declaration: sent,
+    running_digest: compiled.summary.digest,
+  });
+  if (plans.length < nodes.shards.all.length) return null;
+
+  const running = { spaces: applied.declaration.given, access: applied.declaration.givenAccess };
+  return { plans, sent, running, currentSpaces: applied.spaces };
 }
 
 async function planWhole(nodes: NodeSteps, request: PlanRequest): Promise<LeaderPlans> {
-  const replies = await Promise.all(
-    nodes.shards.all.map((shard) => nodes.runOnLeader(shard, 'release.plan_with_options', request)),
-  );
-  const plans = replies.map(({ result }) => result);
-  // Each leader returns the spaces of its whole config.yaml, so the first shard stands for all shards.
-  const running = restoreEmptyMaps(plans[0]?.current);
-  const { spaces } = await runInSlices(parseDeclarationInSlices(running));
-  return { plans, running, currentSpaces: spaces };
+  const plans = await askLeaders(nodes, request);
+  // An interrupted release has reached the first shards, and a new shard has no declaration. So the last one that has any decides.
+  const running = plans.findLast((plan) => plan.running !== undefined)?.running ?? { spaces: {} };
+  const { spaces } = await runInSlices(parseDeclarationInSlices(running.spaces));
+  return { plans, sent: request.declaration, running, currentSpaces: spaces };
 }
 
 /** Returns the plan with the lines of config.yaml in its obstacles and warnings. */

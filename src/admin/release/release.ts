@@ -1,22 +1,22 @@
 import { randomUUID } from 'node:crypto';
 import { OperatorError } from '../../base/errors.js';
 import type { ReportProgress } from '../../base/terminal.js';
+import type { CompiledDeclaration } from '../../records/declaration/compile.js';
 import type { DeclarationId } from '../../records/declaration/variant.js';
 import { getUsedMemory, listAllNodes } from '../../shards/observed-shards.js';
 import type { GatewayCode } from '../../tarantool/node-status.js';
 import type { NodeSteps } from '../node-steps.js';
 import { type CommandWait, describeTimeout, WaitTracker } from '../waits.js';
-import { ConfigRollout, type OutdatedCallers } from './config-rollout.js';
 import { findOtherCode, listGatewayCode, listHosts } from './gateway-code.js';
 import { describeWork, hasFailedStep, type LeaderProgress, readLeaderProgress } from './leader-progress.js';
+import { listOutdatedCallers, type OutdatedCallers } from './outdated-callers.js';
 import { releaseStages, type ReleasePlan } from './plan.js';
 import { ProcessedRows } from './processed-rows.js';
 
 /*
- * A release applies a changed config.yaml to a running cluster. The leader of each shard changes its spaces by itself, in three stages:
- * some steps run at once, some when all nodes have the file (`nodesAgree`), and the rest when all gateways have it too (`allAgree`).
- * The code here makes nodes and gateways read the file, and polls the progress of the leaders.
- * A leader that reads a file with a new node can be read-only for some milliseconds. Gateways then log a lost leader, and writes wait.
+ * A release applies a changed config.yaml to a running cluster. The code here stores the compiled declaration on each shard, makes the
+ * gateways load their files, and polls the progress of the leaders. Each leader changes its spaces by itself, in two stages: most steps
+ * run at once, and the rest when all gateways have the file (`allAgree`).
  */
 
 /** How long one call waits for a follower to catch up. Between the calls, the command checks whether the leader has changed. */
@@ -25,9 +25,7 @@ const positionTimeoutMs = 3_000;
 const stageTimeoutMs = 3_600_000;
 
 interface ReleaseTimeouts {
-  /** How long to wait for a node that is unreachable. */
-  readonly absenceMs: number;
-  /** How long to wait for nodes to read the file, for gateways to serve it, and for a leader to see that all have it. */
+  /** How long to wait for gateways to serve the file, and for a leader to see that all do. */
   readonly agreementMs: number;
   /** How long to wait for a follower to have the changes of its leader. */
   readonly replicationMs: number;
@@ -35,15 +33,14 @@ interface ReleaseTimeouts {
   readonly isTotal?: boolean;
 }
 
-/** `hash` and `variant` are those of the new file. */
-interface ReleaseOptions extends DeclarationId {
+interface ReleaseOptions {
   readonly nodes: NodeSteps;
   readonly plan: ReleasePlan;
   readonly timeouts: ReleaseTimeouts;
   /** The digest of the custom code that the gateways must run. Absent if the caller reloads its own gateway. */
   readonly codeDigest?: string;
-  /** Called before the first node reads its file. */
-  readonly beforeReload?: () => Promise<void>;
+  /** Called before the first shard stores the declaration. */
+  readonly beforeStoring: () => Promise<void>;
 }
 
 /** A gateway that is connected to a leader with another file, and has stopped calling. */
@@ -66,13 +63,18 @@ interface ReleaseRemainder extends OutdatedCallers {
   readonly otherCode: readonly GatewayCode[];
 }
 
+/** Makes a declaration the current one of each shard, whose leader then applies it. Rejects with OperatorError. */
+export async function storeDeclaration(nodes: NodeSteps, declaration: CompiledDeclaration): Promise<void> {
+  for (const shard of nodes.shards.all) await nodes.runOnLeader(shard, 'release.store', declaration);
+}
+
 /**
- * Releases a config.yaml that is already on all hosts: call `begin`, `switchGateways` and `finish`, in this order. These methods reject
+ * Releases a config.yaml that the gateways have on their hosts: call `begin`, `switchGateways` and `finish`, in this order. These methods reject
  * with OperatorError. The operator can then release the same file again, or another file.
  */
 export class Release {
   readonly #options: ReleaseOptions;
-  readonly #rollout: ConfigRollout;
+  readonly #released: DeclarationId;
   readonly #waits: WaitTracker;
   /** The id of the last announcement, which each gateway reports when it has loaded its files. */
   #announcedId: string | undefined;
@@ -81,13 +83,9 @@ export class Release {
 
   constructor(options: ReleaseOptions) {
     this.#options = options;
-    this.#rollout = new ConfigRollout(options.nodes, options);
+    const { hash, summary } = options.plan.declaration;
+    this.#released = { hash, variant: summary.variant };
     this.#waits = options.nodes.createWaitTracker();
-  }
-
-  /** The names of the nodes that have not read the file. */
-  get outdatedNodes(): readonly string[] {
-    return this.#rollout.listOutdatedNodes();
   }
 
   /** True if a space gets its first row-level rule. Nodes with that rule would refuse the gateways that still have the former file. */
@@ -109,7 +107,7 @@ export class Release {
   async switchGateways(onProgress?: ReportProgress): Promise<void> {
     this.#onProgress = onProgress;
     if (this.#mustSwitchGatewaysFirst) {
-      await this.#waitForGateways();
+      await this.#waitFor(() => [...this.#listGatewayWaits(), ...this.#listCommandWaits()]);
       await this.#prepareNodes();
     } else {
       await this.#announce();
@@ -118,8 +116,8 @@ export class Release {
 
   /** Announces the release on the leaders. Gateways see the announcement there, and reload. */
   async #announce(): Promise<void> {
-    const { nodes, hash, variant } = this.#options;
-    const announcement = { id: randomUUID(), hash, variant };
+    const { nodes } = this.#options;
+    const announcement = { id: randomUUID(), ...this.#released };
     for (const shard of nodes.shards.all) await nodes.runOnLeader(shard, 'release.announce', announcement);
     this.#announcedId = announcement.id;
   }
@@ -130,9 +128,10 @@ export class Release {
     const leaders = await this.#waitForStage(releaseStages.allAgree, (progress) =>
       this.#isComplete(progress),
     );
-    await this.#waitForStragglers();
+    // No step may depend on the gateways, but their custom code does.
+    await this.#waitFor(() => this.#listGatewayWaits());
 
-    const outdatedCallers = this.#rollout.listOutdatedCallers();
+    const outdatedCallers = this.#listOutdatedCallers();
     const codeRemainder = this.#compareCode();
     const silentGateways = await this.#retireOthers(leaders, outdatedCallers);
 
@@ -144,6 +143,10 @@ export class Release {
       ...outdatedCallers,
       ...codeRemainder,
     };
+  }
+
+  #listOutdatedCallers(): OutdatedCallers {
+    return listOutdatedCallers(this.#options.nodes.shards, this.#released);
   }
 
   #compareCode(): Pick<ReleaseRemainder, 'unreloadedHosts' | 'otherCode'> {
@@ -167,10 +170,10 @@ export class Release {
     leaders: readonly LeaderProgress[],
     { gateways }: OutdatedCallers,
   ): Promise<readonly SilentGateway[]> {
-    const { nodes, variant } = this.#options;
+    const { nodes } = this.#options;
     const silentGateways = new Map<string, SilentGateway>();
     for (const progress of leaders) {
-      const request = { variant, in_use: gateways };
+      const request = { variant: this.#released.variant, in_use: gateways };
       const { result } = await nodes.runOnLeader(progress.shard, 'release.retire_others', request);
       if (result === null) continue;
 
@@ -189,27 +192,27 @@ export class Release {
   }
 
   /** True if the leader has no step left, and only keeps the former declaration for a running command. */
-  #isOnlyHeldByCommands({ stage, remaining }: LeaderProgress): boolean {
-    const { gateways, commands } = this.#rollout.listOutdatedCallers();
-    const areStepsDone = stage === releaseStages.nodesAgree && remaining.length === 0;
-    return areStepsDone && gateways.length === 0 && commands.length > 0;
+  #isOnlyHeldByCommands({ remaining }: LeaderProgress): boolean {
+    const { gateways, commands } = this.#listOutdatedCallers();
+    return remaining.length === 0 && gateways.length === 0 && commands.length > 0;
   }
 
-  /** Reloads the nodes, and waits until leaders and followers have the changes that gateways with the new file need. */
+  /** Stores the declaration, and waits until leaders and followers have the changes that gateways with the new file need. */
   async #prepareNodes(): Promise<void> {
-    const { nodes, plan, beforeReload } = this.#options;
-    await beforeReload?.();
+    const { nodes, plan, beforeStoring } = this.#options;
+    await beforeStoring();
+    await storeDeclaration(nodes, plan.declaration);
 
     const followerWaits = nodes.createWaitTracker();
     // After a failover, the loop starts again with the new leader. That leader can lack the last writes of the deposed leader, and
     // then the followers would never reach the position that was being waited for.
     let isReplicated = false;
     while (!isReplicated) {
-      const leaders = await this.#waitForStage(releaseStages.nodesAgree, isReadyForGateways);
+      const leaders = await this.#waitForStage(releaseStages.atOnce, isReadyForGateways);
       const obstacles = leaders.flatMap((progress) => listObstacles(progress, plan));
       if (obstacles.length > 0)
         throw new OperatorError(
-          'The nodes have the file, but cannot apply it; correct this, or release the former file',
+          'The nodes have the declaration, but cannot apply it; correct this, or release the former file',
           removeDuplicates(obstacles),
         );
       isReplicated = await this.#waitForFollowers(leaders, followerWaits);
@@ -267,35 +270,35 @@ export class Release {
   }
 
   /**
-   * Reloads outdated nodes and polls the leaders, until each leader is done, has a failed step, or has waited too long for the nodes
-   * and gateways that the stage needs. Resolves to the last progress of each leader.
+   * Polls the leaders, until each leader is done, has a failed step, or has waited too long for the gateways that the stage
+   * needs. Resolves to the last progress of each leader.
    */
   async #waitForStage(
     stage: number,
     isDone: (progress: LeaderProgress) => boolean,
   ): Promise<readonly LeaderProgress[]> {
-    const { nodes, hash } = this.#options;
+    const { nodes } = this.#options;
     const processedRows = new ProcessedRows();
     const stageWaits = new WaitTracker();
-    // `is_ensured` means that the leader has added all spaces, fields and indexes of its file that it can.
-    const hasMadeAdditions = (progress: LeaderProgress) => progress.hash === hash && progress.is_ensured;
+    // `is_ensured` means that the leader has added all spaces, fields and indexes that it can.
     const hasEnded = (progress: LeaderProgress) =>
-      hasMadeAdditions(progress) && (isDone(progress) || hasFailedStep(progress));
+      progress.is_ensured && (isDone(progress) || hasFailedStep(progress));
 
     for (;;) {
-      await this.#rollout.reloadOutdatedNodes();
       const leaders = await readLeaderProgress(nodes);
+      if (leaders.some(({ variant }) => variant !== this.#released.variant))
+        throw new OperatorError('Another release has replaced this one', [
+          'let it end, and then release the file that should stay',
+        ]);
       const unfinished = leaders.filter((progress) => !hasEnded(progress));
       if (unfinished.length === 0) return leaders;
 
-      // A leader is blocked if it is not yet allowed to begin the stage, because it has not seen the file on all nodes or gateways.
-      const blocked = unfinished.filter((progress) => hasMadeAdditions(progress) && progress.stage < stage);
+      // A leader is blocked if it is not yet allowed to begin the stage, because it has not seen the file on all gateways.
+      const blocked = unfinished.filter((progress) => progress.is_ensured && progress.stage < stage);
       const timedOut = this.#waits.update(this.#listStageWaits(stage, blocked), performance.now());
       // If only blocked leaders are left and the wait is over, their steps stay undone. They run later, without this command.
       const areAllBlocked = blocked.length === unfinished.length;
       if (timedOut.length > 0 && areAllBlocked) return leaders;
-
-      this.#failIfLeaderDoesNotReload(unfinished, timedOut);
 
       const rowCount = processedRows.record(leaders);
       const work = describeWork(leaders, rowCount);
@@ -312,48 +315,22 @@ export class Release {
     }
   }
 
-  #failIfLeaderDoesNotReload(leaders: readonly LeaderProgress[], timedOut: readonly CommandWait[]): void {
-    const outdated = leaders.find(({ hash }) => hash !== this.#options.hash);
-    if (outdated === undefined) return;
-
-    if (timedOut.some(({ text }) => text === describeReloadWait(outdated.leader)))
-      throw new OperatorError(`${outdated.leader} leads, but does not read its file`, [
-        'see its log, and release again',
-      ]);
-  }
-
-  /** Returns what a stage waits for: the nodes and gateways without the file, or else the leaders that have yet to notice it. */
+  /** Returns what a stage waits for: the gateways without the file, or else the leaders that have yet to notice it. */
   #listStageWaits(stage: number, blockedLeaders: readonly LeaderProgress[]): readonly CommandWait[] {
-    const names = listAllNodes(this.#options.nodes.shards).map(({ name }) => name);
-    const waits = this.#listNodeWaits(names);
-    if (stage === releaseStages.allAgree)
-      waits.push(...this.#listGatewayWaits(), ...this.#listCommandWaits());
+    if (stage === releaseStages.atOnce) return [];
+    const waits = [...this.#listGatewayWaits(), ...this.#listCommandWaits()];
     if (waits.length > 0) return waits;
 
     const timeoutMs = this.#options.timeouts.agreementMs;
     return blockedLeaders.map(({ leader }) => ({
-      text: `${leader} to see that all nodes have the file`,
+      text: `${leader} to see that all shards and gateways have the declaration`,
       timeoutMs,
     }));
   }
 
-  /** Returns a wait for each named node that is unreachable or has not read the file. */
-  #listNodeWaits(names: readonly string[]): CommandWait[] {
-    const { nodes, timeouts } = this.#options;
-    const waits: CommandWait[] = [];
-    for (const name of names) {
-      if (!nodes.isReachable(name)) {
-        waits.push({ text: `${name}, which is unreachable`, timeoutMs: timeouts.absenceMs });
-      } else if (!this.#rollout.hasReloaded(name)) {
-        waits.push({ text: describeReloadWait(name), timeoutMs: timeouts.agreementMs });
-      }
-    }
-    return waits;
-  }
-
   #listGatewayWaits(): readonly CommandWait[] {
     const timeoutMs = this.#options.timeouts.agreementMs;
-    const hashes = this.#rollout.listOutdatedCallers().gateways;
+    const hashes = this.#listOutdatedCallers().gateways;
     const texts = hashes.map((hash) => `the gateways that have the declaration ${hash}`);
     // A gateway with another declaration has not loaded its files either.
     if (texts.length === 0 && this.#compareCode().unreloadedHosts.length > 0)
@@ -363,38 +340,26 @@ export class Release {
 
   #listCommandWaits(): readonly CommandWait[] {
     const timeoutMs = this.#options.timeouts.agreementMs;
-    const hashes = this.#rollout.listOutdatedCallers().commands;
+    const hashes = this.#listOutdatedCallers().commands;
     return hashes.map((hash) => ({
       text: `the end of a command, such as export, that has the declaration ${hash}`,
       timeoutMs,
     }));
   }
 
-  /** Resolves when no gateway or command has another file, or when their time is up. */
-  async #waitForGateways(): Promise<void> {
-    while (this.#trackWaits([...this.#listGatewayWaits(), ...this.#listCommandWaits()]).isPending)
-      await this.#options.nodes.pause();
-  }
-
-  /** Gives the remaining nodes and gateways time to read the file, although no step depends on them any more. */
-  async #waitForStragglers(): Promise<void> {
+  /** Resolves when there is nothing left to wait for, or when the time of each wait is up. */
+  async #waitFor(listWaits: () => readonly CommandWait[]): Promise<void> {
     for (;;) {
-      await this.#rollout.reloadOutdatedNodes();
-      const waits = [...this.#listNodeWaits(this.outdatedNodes), ...this.#listGatewayWaits()];
-      if (!this.#trackWaits(waits).isPending) return;
+      const waits = listWaits();
+      const timedOut = this.#waits.update(waits, performance.now());
+      if (timedOut.length === waits.length) return;
       await this.#options.nodes.pause();
     }
-  }
-
-  /** Records the current waits. `isPending` is true if at least one wait has not timed out. */
-  #trackWaits(waits: readonly CommandWait[]): { isPending: boolean } {
-    const timedOut = this.#waits.update(waits, performance.now());
-    return { isPending: timedOut.length < waits.length };
   }
 }
 
 /** True for a step that must be done before gateways serve the new file. */
-const isNeededByGateways = (step: { readonly stage: number }) => step.stage <= releaseStages.nodesAgree;
+const isNeededByGateways = (step: { readonly stage: number }) => step.stage === releaseStages.atOnce;
 
 const isReadyForGateways = ({ remaining }: LeaderProgress) => !remaining.some(isNeededByGateways);
 
@@ -411,7 +376,5 @@ function listObstacles(
   );
   return [...obstacles, ...violations];
 }
-
-const describeReloadWait = (node: string) => `${node} to read its file`;
 
 const removeDuplicates = (texts: readonly string[]) => [...new Set(texts)];

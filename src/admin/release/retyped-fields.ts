@@ -63,6 +63,6 @@ export function listUnconfirmed(
   const unconfirmed = fields.filter(({ name }) => !confirmed.includes(name));
   return unconfirmed.map(
     (field) =>
-      `${describeRetypedField(field)}. Adapt the code that uses this field, and then add --confirm-type ${field.name}`,
+      `${describeRetypedField(field)}. Adapt the code that uses this field, and then run this command with --confirm-type ${field.name}`,
   );
 }

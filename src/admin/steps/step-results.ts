@@ -39,6 +39,12 @@ export const spaceLayoutSchema = z.object({
 });
 export type StoredSpaceLayout = z.output<typeof spaceLayoutSchema>;
 
+/** The keys `spaces` and `access` of a stored declaration, not yet parsed. */
+const sourceSchema = z.object({ spaces: z.unknown(), access: z.unknown().optional() });
+
+export const storedSourceSchema = sourceSchema.extend({ hash: z.string(), variant: z.string().optional() });
+export type StoredSource = z.output<typeof storedSourceSchema>;
+
 /** What a release would do on one shard. */
 export const shardPlanSchema = z.object({
   steps: z.array(plannedStepSchema),
@@ -48,10 +54,8 @@ export const shardPlanSchema = z.object({
   layouts: z.array(spaceLayoutSchema),
   /** For each added unique key and reference, how the leader's problem begins if rows violate it. */
   added_constraints: z.array(z.string()).default([]),
-  /** The key `spaces` of the config.yaml that the leader has now, not yet parsed. Absent for `release.plan_changes`. */
-  current: z.unknown().optional(),
-  /** The key `access` of that file; absent if the file has none. */
-  current_access: z.unknown().optional(),
+  /** The declaration from which the release starts. Absent if the shard has none, or if the command has named it. */
+  running: sourceSchema.optional(),
 });
 export type ShardPlan = z.output<typeof shardPlanSchema>;
 
@@ -68,10 +72,10 @@ export const valuePageSchema = z.object({
 export const walPositionSchema = z.object({ id: z.number(), lsn: z.number() });
 export type WalPosition = z.output<typeof walPositionSchema>;
 
-/** How far a leader has applied its config.yaml. */
+/** How far a leader has applied its declaration. */
 export const releaseProgressSchema = z.object({
-  /** The hash of the spaces that the file declares. */
-  hash: z.string(),
+  /** Identifies that declaration. Absent if the shard has none. */
+  variant: z.string().optional(),
   /** True if the leader has added all spaces, fields and indexes that it can. */
   is_ensured: z.boolean(),
   /** True from the first change of a release to the last. */

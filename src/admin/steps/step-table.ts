@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { CompiledDeclaration } from '../../records/declaration/compile.js';
 import type { Id } from '../../records/model/ids.js';
 import type { Announced } from '../../records/protocol/announcements.js';
 import type { StepFinding } from '../../records/protocol/writes.js';
@@ -11,6 +12,7 @@ import {
   registeredMemberSchema,
   releaseProgressSchema,
   shardPlanSchema,
+  storedSourceSchema,
   undoRejectionSchema,
   valuePageSchema,
   walPositionSchema,
@@ -83,35 +85,29 @@ const takesNothing = z.custom<[]>();
 const success = z.literal(true);
 
 export interface PlanRequest {
-  spaces: unknown;
-  access: unknown;
-  removed_spaces?: readonly string[] | undefined;
-  tests_all?: boolean;
-  settings?: { rebuild_min_rows?: number | undefined; memtx_memory?: number | undefined };
+  readonly declaration: CompiledDeclaration;
+  /** The digest of the declaration that has the spaces which `declaration` omits. */
+  readonly running_digest?: string;
+  readonly tests_all: boolean;
+  readonly settings: { rebuild_min_rows?: number | undefined; memtx_memory?: number | undefined };
+}
+
+export interface UpgradeRequest {
+  readonly declarations: readonly CompiledDeclaration[];
+  /** Absent if this version refuses the last declaration. The nodes then serve nothing until a release. */
+  readonly current_hash?: string | undefined;
 }
 
 /** All steps, each with the type of its argument and the parser of its result. */
 export const stepTable = {
-  /** Takes the keys of a config.yaml, which the node validates. */
-  'release.plan_with_options': { arguments: takes<PlanRequest>(), result: shardPlanSchema },
-  /**
-   * Like `release.plan_with_options`, but `spaces` lacks the spaces that are the same as in the running declaration. Their layouts are
-   * left out if they are stored as declared. Returns null if the node runs another declaration.
-   */
-  'release.plan_changes': {
-    arguments: takes<PlanRequest & { running_variant: string; unchanged_names: readonly string[] }>(),
-    result: shardPlanSchema.nullable(),
-  },
+  /** Returns null if the leader does not serve `running_digest`. Omitted spaces have no layout if they are stored as declared. */
+  'release.plan': { arguments: takes<PlanRequest>(), result: shardPlanSchema.nullable() },
   /** Returns a page of the stored values of one field. */
   'release.read_values': { arguments: takes<ValuePageRequest>(), result: valuePageSchema },
-  /** Identifies the declaration that the node has read. Only a release gives the argument, which lets a failed rebuild start again. */
-  'release.reload': {
-    arguments: z.custom<[] | [options: { with_variant: true }]>(),
-    result: z.object({ hash: z.string(), variant: z.string() }),
-  },
+  /** Makes a declaration the current one of the shard. */
+  'release.store': { arguments: takes<CompiledDeclaration>(), result: success },
+  'release.reload': { arguments: takesNothing, result: success },
   'release.progress': { arguments: takesNothing, result: releaseProgressSchema },
-  /** Returns `space.field` for each erased field, and the name of each dropped space. */
-  'release.erasures': { arguments: takesNothing, result: z.array(z.string()) },
   'release.announce': {
     arguments: takes<{ id: string; hash: string; variant?: string | undefined }>(),
     result: success,
@@ -128,6 +124,10 @@ export const stepTable = {
   },
   'release.wait_for_schema': { arguments: takesNothing, result: walPositionSchema },
   'release.wait_for_position': { arguments: takes<WalPosition>(), result: z.null() },
+
+  /** Returns the stored declarations, oldest first; or none if they need no upgrade. */
+  'upgrade.read': { arguments: takesNothing, result: z.array(storedSourceSchema) },
+  'upgrade.store': { arguments: takes<UpgradeRequest>(), result: success },
 
   'members.list': { arguments: takesNothing, result: z.array(registeredMemberSchema) },
   /** Takes the UUID of the member. */

@@ -60,11 +60,10 @@ export function runExpelCommand(args: CommandArguments, { signal }: Shutdown): P
   return runAsOperator(args, { signal }, async ({ connection, nodes, terminal }) => {
     const [node = ''] = args.operands;
     const shards = selectShardsToSearch(connection.shards, { node, shardName: args.getValue('--shard') });
-    const { hash } = connection.configuration.cluster.declaration;
     const timeoutMs = parseTimeoutMs(args, 'expel');
 
     for (const shard of shards) {
-      const isExpelled = await expelFromShard(nodes, shard, { node, hash, timeoutMs });
+      const isExpelled = await expelFromShard(nodes, shard, { node, timeoutMs });
       if (isExpelled) {
         terminal.say(`Expelled ${node} from ${shard.name}. Empty its data directory before it starts again`);
         return exitCodes.success;

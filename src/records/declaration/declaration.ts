@@ -25,10 +25,7 @@ import { addReferrers } from './referrers.js';
 import { parseOrReuseSpace } from './reused-spaces.js';
 import { checkTreeShards } from './tree-shards.js';
 
-/*
- * Parses the declaration. The nodes parse it too (declaration/declaration.lua) and report the same problems; a test compares the two.
- * Only the gateway validates row-level rules, constraints, derived fields, `tree` and `inverse_row`.
- */
+/* Parses and checks the declaration. The nodes get only the result: compile.ts. */
 
 export interface ParsedDeclaration {
   readonly spaces: readonly Space[];

@@ -1,13 +1,14 @@
 import { hash } from 'node:crypto';
-import { asObject } from '../../base/json.js';
+import { asObject, isObject } from '../../base/json.js';
 
 /*
- * Hashes `spaces`, `access` and `removed_spaces`. The gateway and the nodes identify a declaration by this hash, so
- * declaration/hash.lua must compute exactly the same value.
+ * Hashes `spaces`, `access` and `removed_spaces`. Gateways and nodes identify a declaration by this hash. It is stored, and the
+ * previous release computes it too, so it cannot change.
  */
 
 /** The number of hexadecimal digits in the hash. */
 const hashLength = 12;
+const digestLength = 16;
 
 /** Returns the keys and values of a map or list. As in Lua, the keys of a list are its positions from 1. */
 export function listEntries(value: unknown): readonly (readonly [key: string, value: unknown])[] {
@@ -84,3 +85,15 @@ export function hashDeclaration(
   const encodedRemovals = removedSpaces.length > 0 ? `removed${encode(removedSpaces, digest)}` : '';
   return hash('sha1', joinEntries(spaceHashes) + encodedAccess + encodedRemovals).slice(0, hashLength);
 }
+
+function sortKeys(_: string, value: unknown): unknown {
+  if (!isObject(value)) return value;
+  return Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+/** Returns JSON that does not depend on the order in which keys were written. */
+export const stringifyCanonically = (value: unknown): string => JSON.stringify(value, sortKeys);
+
+/** Returns a short string that is the same for equal values. */
+export const digestValue = (value: unknown): string =>
+  hash('sha1', stringifyCanonically(value)).slice(0, digestLength);

@@ -1,7 +1,7 @@
 /*
  * The hash of a declaration skips most empty strings, and cannot change: it is stored with each declaration. The variant tells
  * apart the declarations with one hash, by their empty defaults and operands. Calls name only the hash. A release also compares the
- * variant, where both sides report one. declaration/variant.lua must compute exactly the same value.
+ * variant, where both sides report one.
  */
 import { hash } from 'node:crypto';
 import { memoize } from '../../base/memoize.js';

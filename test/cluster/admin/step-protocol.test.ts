@@ -139,7 +139,7 @@ describe('a node', () => {
     const file = { spaces: declareBooks('id:unsigned'), access: { users: ['*:read'] } };
     expect((await run('release.plan_with_options', file)).obstacles).toEqual([]);
 
-    const variant = String(await lua(`return require('records.releases.own_file').variant`));
+    const variant = String(await lua(`return require('records.releases.active').variant`));
     expect(await run('release.retire_others', { variant, in_use: [] })).toMatchObject({
       silent_gateways: [],
     });

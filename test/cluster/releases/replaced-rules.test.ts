@@ -22,7 +22,7 @@ test('a gateway with rules that the nodes have left behind is refused, and not r
   await cluster().reconfigure(withSettings(declare()));
   await cluster().evaluate('a1', `require('records.operator.release').reload()`);
   const isComplete = `return #require('records.releases.stored').list() == 1
-    and require('records.releases.stored').has(require('records.releases.own_file').hash)`;
+    and require('records.releases.stored').has(require('records.releases.active').hash)`;
   await waitFor('the leader has completed the change', () => cluster().evaluate('a1', isComplete));
 
   const gateway = await startGateway(cluster(), { CLUSTER_CONFIG: formerFile, STOP_TIMEOUT_MS: '100' });

@@ -197,7 +197,7 @@ test('the rows of a block outlive their removal, and a failed scan gives them ba
 });
 
 test('a scan goes on after a release has removed the declaration with which it began', async () => {
-  const hash = await lua(`return require('records.releases.own_file').hash`);
+  const hash = await lua(`return require('records.releases.active').hash`);
   await release({ notes: { fields: fieldsOf('id:unsigned body:string') } });
   const isRemoved = `
     require('records.catalog.spaces').follow_stored(function() end)

@@ -69,7 +69,7 @@ async function listRefusingNodes(hash: string): Promise<readonly string[]> {
   return cluster().names.filter((_name, index) => refusals[index] === true);
 }
 
-const readHash = async () => String(await lua(`return require('records.releases.own_file').hash`));
+const readHash = async () => String(await lua(`return require('records.releases.active').hash`));
 
 async function restartNodes(...names: readonly string[]): Promise<void> {
   for (const name of names) {

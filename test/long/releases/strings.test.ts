@@ -147,7 +147,7 @@ test('a release of only an empty default needs the file on the hosts, and reache
     addNote: { note: { text: '' } },
   });
   // Backups have the stored declaration, and it serves this gateway during the next release.
-  const readStoredDefault = `local hash = require('records.releases.own_file').hash
+  const readStoredDefault = `local hash = require('records.releases.active').hash
     return require('records.releases.stored').read(hash).notes.fields[2].default`;
   expect(await lua(readStoredDefault)).toBe('');
 });

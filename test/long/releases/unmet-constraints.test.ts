@@ -50,7 +50,7 @@ const visits = (keys: Readonly<Record<string, object>> = {}) => ({
   visits: existing(fieldsOf('id:unsigned shelf_id:unsigned', keys)),
 });
 
-const readHash = () => lua(`return require('records.releases.own_file').hash`);
+const readHash = () => lua(`return require('records.releases.active').hash`);
 
 test.each([
   ['a unique key', unique, 'code is unique, but rows 1 and 2 have equal values'],

@@ -184,7 +184,7 @@ test('undo does not put a row back below its present descendant', async () => {
 test('a node with a new tree enforces it for a gateway with the former declaration', async () => {
   const reply = await lua(`
     local catalog = require('records.catalog.catalog')
-    local given = table.deepcopy(require('records.releases.own_file').given)
+    local given = table.deepcopy(require('records.releases.active').given)
     given.units.fields[2].tree = nil
     local older = catalog.new({
       declared = require('records.declaration.declaration').parse(given), mistakes = {}, changed_meanings = {},

@@ -6,12 +6,11 @@
 -- declared fields, and `fields` has a field for each stored position. A field without an `entry` in the stored format is new, and a
 -- field with `is_hidden` is stored but not declared. An "existing" space belongs to another program.
 local alterations = require('records.schema.alterations')
-local declaration = require('records.declaration.declaration')
 local declarations = require('backup.declarations')
 local garbage = require('records.storage.garbage')
-local layout = require('records.catalog.layout')
+local loader = require('records.catalog.declarations')
 local make_plan = require('records.operator.plan')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
 local ownership = require('records.catalog.ownership')
 local removed_spaces = require('records.catalog.removed_spaces')
 local spaces = require('records.catalog.spaces')
@@ -142,38 +141,32 @@ end
 
 -- Plans the change to a declaration. An error of the planner must not make a backup useless, so it becomes an obstacle: a reason to
 -- stop the restore, which an operator can overrule.
----@param file DeclaredFile
-local function try_plan(file)
-    local ok, result = pcall(make_plan, file.spaces, {is_backup = true, access = file.access, removed_spaces = file.removed_spaces})
+---@param declaration SentDeclaration
+local function try_plan(declaration)
+    local ok, result = pcall(make_plan, declaration, {is_backup = true})
     if ok then
         return result
     end
     return {steps = {}, warnings = {}, obstacles = {('spaces: cannot be compared with the backup: %s'):format(result)}}
 end
 
--- Sets this process up like a node that runs with the declaration of the backup, because a plan starts from that state.
----@param backup_declaration DeclaredFile?
-local function load_declaration(backup_declaration)
-    local parsed = {}
-    if backup_declaration then
-        own_file.configure(backup_declaration.spaces, backup_declaration.access)
-        parsed = declaration.parse(backup_declaration.spaces, layout.has_text_times())
-    else
-        own_file.configure({})
-    end
-    spaces.configure(parsed, {})
-end
-
 -- Plans the change from the declaration of the backup to the new declaration. A backup can lack its declaration.
-local function plan_release(backup_declaration, new_declaration)
-    load_declaration(backup_declaration)
+---@param entry StoredEntry?
+---@param new_declaration SentDeclaration
+local function plan_release(entry, new_declaration)
+    if entry == nil then
+        return try_plan(new_declaration)
+    end
+    -- A plan starts from a node that serves the former declaration.
+    active.set(entry)
+    spaces.configure(loader.load(entry), {})
     local plan = try_plan(new_declaration)
-    if backup_declaration == nil or #plan.obstacles == 0 then
+    if #plan.obstacles == 0 then
         return plan
     end
 
     -- The obstacles that the original cluster already had become warnings: the restore does not cause them.
-    local existed_before = validation.set(try_plan(backup_declaration).obstacles)
+    local existed_before = validation.set(try_plan({hash = entry.hash, summary = entry.compiled, spaces = {}}).obstacles)
     local new_obstacles = {}
     for _, text in ipairs(plan.obstacles) do
         if existed_before[text] then
@@ -186,14 +179,15 @@ local function plan_release(backup_declaration, new_declaration)
     return plan
 end
 
----@param in_use DeclaredFile[] the declarations of the backup, the newest last: backup/declarations.lua
----@param file DeclaredFile the new config.yaml
+---@param in_use StoredEntry[] the declarations of the backup, the newest last: backup/declarations.lua
+---@param declaration SentDeclaration that of the new config.yaml
+---@param loaded LoadedDeclaration the same
 ---@return {steps: table[], obstacles: string[], warnings: string[], losses: Loss[]} comparison
 ---@return table[]? layouts how the new declaration maps to the stored spaces: operator/plan.lua
-function comparison.compare(in_use, file)
-    local plan = plan_release(in_use[#in_use], file)
-    local removals = removed_spaces.match(file.removed_spaces, file.spaces)
-    local losses = find_losses(declarations.find_shown(in_use), declarations.bind(file.spaces), removals.spaces)
+function comparison.compare(in_use, declaration, loaded)
+    local plan = plan_release(in_use[#in_use], declaration)
+    local removals = removed_spaces.match(declaration.summary.removed_spaces, loaded.all)
+    local losses = find_losses(declarations.find_shown(in_use), declarations.bind(loaded), removals.spaces)
     return {steps = plan.steps, obstacles = plan.obstacles, warnings = plan.warnings, losses = losses}, plan.layouts
 end
 

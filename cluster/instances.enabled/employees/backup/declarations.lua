@@ -1,20 +1,14 @@
 -- Reads the declarations in an opened backup, and finds the spaces and fields that they showed to clients. The nodes store each
--- declaration under its hash (records/releases/stored.lua). The stored name of a space is its name in Tarantool, which differs from the
+-- declaration under its hash (records/releases/storage.lua). The stored name of a space is its name in Tarantool, which differs from the
 -- declared name after a rename.
 local binding = require('records.catalog.binding')
 local catalog = require('records.catalog.catalog')
-local declaration = require('records.declaration.declaration')
 local entries = require('records.declaration.entries')
-local layout = require('records.catalog.layout')
+local loader = require('records.catalog.declarations')
 local ownership = require('records.catalog.ownership')
-local stored = require('records.releases.stored')
+local storage = require('records.releases.storage')
 
 local declarations = {}
-
----@class DeclaredFile the keys of a config.yaml, not parsed
----@field spaces table
----@field access table?
----@field removed_spaces string[]? not stored in a backup
 
 ---@class ShownField
 ---@field name string the declared name
@@ -24,58 +18,48 @@ local declarations = {}
 ---@field name string the declared name
 ---@field fields table<integer, ShownField> by stored position
 
----@return DeclaredFile
-local function read_file(hash)
-    return {spaces = stored.read(hash), access = stored.read_access(hash)}
-end
-
 -- Returns a list of the declarations that were in use when the backup was made. A backup from the middle of a release stores several
 -- declarations. If one of `likely_hashes` is stored, the list has only the declaration of the first such hash. Otherwise it has all
 -- stored declarations, the newest last. The list is empty if the backup stores none.
 ---@param likely_hashes string[]
----@return DeclaredFile[]
+---@return StoredEntry[]
 function declarations.find_in_use(likely_hashes)
+    local all = storage.read_list()
     for _, hash in ipairs(likely_hashes) do
-        if stored.has(hash) then
-            return {read_file(hash)}
+        for _, entry in ipairs(all) do
+            if entry.hash == hash then
+                return {entry}
+            end
         end
-    end
-
-    local all = {}
-    for _, entry in ipairs(stored.list()) do
-        table.insert(all, read_file(entry.hash))
     end
     return all
 end
 
--- Returns the name by which users knew a space when the backup was made.
----@param in_use DeclaredFile[] the result of find_in_use()
----@param stored_name string
----@return string
-function declarations.find_name(in_use, stored_name)
-    local newest = in_use[#in_use]
-    for name, space in pairs(entries.table_of(newest and newest.spaces)) do
-        if binding.stored_name({name = name, renamed_from = entries.table_of(space).renamed_from}) == stored_name then
-            return name
-        end
+-- Returns {stored name -> the name by which users knew the space when the backup was made}, for the spaces of a declaration.
+---@param source {spaces: table} Not the compiled form, which the backups of earlier releases lack.
+---@return table<string, string>
+function declarations.list_declared_names(source)
+    local declared_names = {}
+    for name, space in pairs(source.spaces) do
+        declared_names[binding.stored_name({name = name, renamed_from = entries.table_of(space).renamed_from})] = name
     end
-    return binding.newest_name(stored_name)
+    return declared_names
 end
 
 -- Matches a declaration with the stored data. Returns {stored name -> space}, where each field has its stored position as `number`.
----@param given table
+---@param loaded LoadedDeclaration
 ---@return table<string, table>
-function declarations.bind(given)
-    local parsed = declaration.parse(given, layout.has_text_times())
-    local bound = catalog.bind(parsed)
+function declarations.bind(loaded)
+    local bound = catalog.bind(loaded.parsed)
     return bound
 end
 
 -- Adds the spaces and fields of a declaration to `shown`. Keeps the fields that an earlier declaration has added.
 ---@param shown table<string, ShownSpace>
----@param given table
-local function add_declared(shown, given)
-    for stored_name, space in pairs(declarations.bind(given)) do
+---@param entry StoredEntry
+local function add_declared(shown, entry)
+    local given = storage.read_source(entry).spaces
+    for stored_name, space in pairs(declarations.bind(loader.load(entry))) do
         local fields = shown[stored_name] and shown[stored_name].fields or {}
         local given_fields = given[space.declared_name].fields
         for _, field in ipairs(space.listed) do
@@ -104,15 +88,15 @@ local function add_stored(shown)
 end
 
 -- Returns {stored name -> space} of all that clients could see when the backup was made.
----@param in_use DeclaredFile[] the result of find_in_use()
+---@param in_use StoredEntry[] the result of find_in_use()
 ---@return table<string, ShownSpace>
 function declarations.find_shown(in_use)
     local shown = {}
     if #in_use == 0 then
         add_stored(shown)
     end
-    for _, file in ipairs(in_use) do
-        add_declared(shown, file.spaces)
+    for _, entry in ipairs(in_use) do
+        add_declared(shown, entry)
     end
     return shown
 end

@@ -12,6 +12,7 @@ local diagnosis = require('records.diagnosis')
 local early_election = require('replicaset.early_election')
 local entries = require('records.declaration.entries')
 local failed_keys = require('records.write.failed_keys')
+local install = require('records.schema.installation')
 local lua_memory = require('records.write.lua_memory')
 local pending_reasons = require('records.rebuild.pending_reasons')
 local protocol = require('records.releases.protocol')
@@ -81,6 +82,7 @@ local OPERATIONS = {
     },
     ['records.write'] = {
         write = serve_write,
+        install = install,
         announce = unless_replaced(announcements.serve),
         tasks = serve_tasks,
         failed_keys = failed_keys.serve,

@@ -6,12 +6,13 @@ local clock = require('clock')
 local fiber = require('fiber')
 local gateway_code = require('records.releases.gateway_code')
 local gateways = require('records.releases.gateways')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
 local preparation = require('records.schema.preparation')
 local protocol = require('records.releases.protocol')
 local refusals = require('records.releases.refusals')
 local shard = require('records.sharding.shard')
 local slices = require('records.storage.slices')
+local spaces = require('records.catalog.spaces')
 local stored = require('records.releases.stored')
 local task_inspection = require('records.tasks.inspection')
 local uuid = require('uuid')
@@ -97,14 +98,14 @@ end
 
 -- Wraps a function whose result is computed anew after each change of the schema. With hundreds of spaces, that takes tens of
 -- milliseconds, and a release can make thousands of changes. So a result that has taken long is reused for a while, but
--- not after a reload.
+-- not after a release.
 local function limit_cost(compute)
     local result
     local reuse_until = 0
     local computed_for
     return function()
-        if clock.monotonic() >= reuse_until or computed_for ~= own_file.given then
-            computed_for = own_file.given
+        if clock.monotonic() >= reuse_until or computed_for ~= spaces.parsed then
+            computed_for = spaces.parsed
             local started_at = clock.thread()
             result = compute()
             local seconds = clock.thread() - started_at
@@ -127,10 +128,14 @@ end)
 local function declaration(caller)
     local needs_outline = gateways.note_poll(caller)
     gateway_code.note_poll(caller)
+    if active.hash == nil then
+        return nil
+    end
     return {
-        hash = own_file.hash,
-        variant = own_file.variant,
-        age = fiber.clock() - own_file.loaded_at,
+        hash = active.hash,
+        variant = active.variant,
+        digest = active.digest,
+        age = fiber.clock() - active.loaded_at,
         is_preparing = preparation.is_advancing() or nil,
         needs_outline = needs_outline,
         refused = refusals.note_poll(caller),
@@ -200,6 +205,7 @@ local function status(request)
         package_version = version,
         protocol = protocol.VERSION,
         declaration = declaration(caller),
+        lacks_declaration = stored.explain_lack(),
         declaration_problems = comparison.problems,
         buckets = shard.status(comparison.shard),
         health = resignation.report(),

@@ -27,6 +27,7 @@ local backs_off_until = 0
 local is_excluded = false
 local is_retired = false
 local is_abstaining = false
+local is_unable = false
 
 -- Half of what a split vote costs.
 local function duration()
@@ -77,7 +78,13 @@ function candidate_backoff.abstain_during(wait)
 end
 
 function candidate_backoff.is_abstaining()
-    return is_abstaining
+    return is_abstaining or is_unable
+end
+
+--- While true, this node could serve no request as the leader, and is no candidate.
+---@param value boolean
+function candidate_backoff.set_unable(value)
+    is_unable = value
 end
 
 local function back_off(term)
@@ -123,6 +130,8 @@ local function find_read_only_reason()
         return 'an orphan'
     elseif box.cfg.read_only then
         return 'configured with read_only'
+    elseif is_unable then
+        return 'without a declaration'
     end
     return nil
 end

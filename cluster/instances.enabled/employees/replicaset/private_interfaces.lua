@@ -51,7 +51,7 @@ local INTERFACES = {
             return configuration.get and configuration
         end,
         needs_database = true,
-        without = 'notices no default password that a variable of config.yaml supplies, and reads a large declaration slowly',
+        without = 'notices no default password that a variable of config.yaml supplies',
     },
     {
         name = 'config._store',

@@ -31,7 +31,7 @@ const jobs = {
   end)`,
   'an undo': `local number = require('records.changes.log').last('items').number
     local rows = {{space = 'items', first = number, last = number}}
-    require('records.operator.undo').apply({hash = require('records.releases.own_file').hash, rows = rows})`,
+    require('records.operator.undo').apply({hash = require('records.releases.active').hash, rows = rows})`,
 };
 
 async function makeMistake(): Promise<void> {

@@ -8,7 +8,7 @@
 local binding = require('records.catalog.binding')
 local bound_spaces = require('records.catalog.bound_spaces')
 local comparisons = require('records.catalog.comparisons')
-local conditional_columns = require('records.declaration.conditional_columns')
+local declared_space = require('records.declaration.declared_space')
 local expiry_needs = require('records.catalog.expiry_needs')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
@@ -63,11 +63,11 @@ function catalog.bind(declared, changed_meanings)
         table.insert(name_problems, problems.new(left_out, nil, message))
     end
 
-    for _, declared_space in pairs(declared) do
-        local space = bound_spaces.get(declared_space, declared)
-        if changed_meanings[declared_space.name] ~= nil then
-            space = binding.bind(declared_space, declared)
-            mark_changed_meaning(space, changed_meanings[declared_space.name])
+    for _, parsed in pairs(declared) do
+        local space = bound_spaces.get(parsed, declared)
+        if changed_meanings[parsed.name] ~= nil then
+            space = binding.bind(parsed, declared)
+            mark_changed_meaning(space, changed_meanings[parsed.name])
         end
 
         -- A renamed space wins over a space that reuses its former name.
@@ -105,7 +105,7 @@ local function add_newer_keys(space, node_space)
     for _, key in ipairs(node_space.conditional_keys) do
         local columns = not is_declared[key.signature] and find_same_fields(space, key.columns)
         if columns then
-            local copy = conditional_columns.replace(key, columns)
+            local copy = declared_space.copy_key(key, columns)
             copy.is_newer = true
             table.insert(space.conditional_keys, copy)
         end

@@ -1,132 +1,117 @@
--- Keeps one record for each declaration that this node serves: that of its config.yaml, and the stored ones (releases/stored.lua).
--- Only follow_stored() drops a record. catalog/spaces.lua explains what else a node remembers.
-local declaration = require('records.declaration.declaration')
+-- Loads the stored declarations (releases/stored.lua), and keeps one record for each. Only follow_stored() drops a record.
+-- catalog/spaces.lua explains what else a node remembers.
+local declared_space = require('records.declaration.declared_space')
 local layout = require('records.catalog.layout')
-local own_file = require('records.releases.own_file')
+local storage = require('records.releases.storage')
 local stored = require('records.releases.stored')
 
 local declarations = {}
 
----@class KeptDeclaration: ParseResult
----@field variant string? The variant that was parsed. Nil if the declaration is stored without one.
+---@class LoadedDeclaration
+---@field digest string
+---@field parsed table<string, table> The spaces that this Tarantool can serve, by name: declaration/declared_space.lua.
+---@field all table<string, table> Also the others.
+---@field mistakes table[] The problems of the others.
 
---- The declaration of config.yaml.
----@type KeptDeclaration
-local own = {parsed = {}, is_flawless = false}
----@type table<string, KeptDeclaration>
+--- The spaces that any declaration has, by their digests. Declarations share them, so all that is known about a space stays.
+---@type table<string, table>
+local shared_spaces = setmetatable({}, {__mode = 'v'})
+---@type table<string, LoadedDeclaration>
 local by_hash = {}
 --- The declarations that the leader has removed last, by hash.
----@type table<string, KeptDeclaration>
+---@type table<string, LoadedDeclaration>
 local removed = {}
 --- The result of stored.list() at the last follow_stored().
 ---@type StoredEntry[]
 local followed_list = {}
---- A release plans, validates and applies the same declaration in a row.
----@type ParseResult
-local last_parse = {parsed = {}, is_flawless = false}
 
---- Like declaration.parse(). The spaces that this node declares alike are shared, so all that is known about them stays.
+--- Loads a declaration, which need not be stored. Raises an error if it is not well formed.
+---@param summary CompiledSummary
+---@param sent_spaces table<string, {compiled: string}> Any other space must be stored.
 ---@param pause fun()? Called after each space. Can yield.
-function declarations.parse(given, pause)
-    local parsed, mistakes = declaration.parse(given, layout.has_text_times(), {earlier = {own, last_parse}, pause = pause})
-    last_parse = {parsed = parsed, is_flawless = #mistakes == 0}
-    return parsed, mistakes
-end
-
---- Sets the declaration of config.yaml, after own_file.configure().
----@param parsed table<string, table>
----@param mistakes table[]
-function declarations.configure(parsed, mistakes)
-    own = {parsed = parsed, is_flawless = #mistakes == 0, variant = own_file.variant}
-    -- The next release needs this declaration as an earlier one. A mistake can be in the initial rows, which are not stored.
-    if #mistakes == 0 then
-        by_hash[own_file.hash] = own
+---@return LoadedDeclaration
+function declarations.build(summary, sent_spaces, pause)
+    local has_text_times = layout.has_text_times()
+    local function build_key(name)
+        return ('%s %s'):format(summary.digests[name], has_text_times)
     end
-end
 
---- True if load() would not have to parse.
----@param hash string
-function declarations.is_loaded(hash)
-    return by_hash[hash] ~= nil
-end
-
---- Returns the parsed spaces of a stored declaration, by name. The first call parses them.
----@param hash string
----@param pause fun()? Called after each parsed space. Can yield.
----@return table<string, table>
-function declarations.load(hash, pause)
-    if by_hash[hash] == nil then
-        local variant = stored.find_entry(hash).variant
-        local parsed, mistakes = declarations.parse(stored.read(hash), pause)
-        -- A request can have loaded the declaration during a pause.
-        by_hash[hash] = by_hash[hash] or {parsed = parsed, is_flawless = #mistakes == 0, variant = variant}
+    -- All rows are read before the first pause, in which the leader can remove them.
+    local loaded = {digest = summary.digest, parsed = {}, all = {}, mistakes = {}}
+    local texts = {}
+    for name, digest in pairs(summary.digests) do
+        loaded.parsed[name] = shared_spaces[build_key(name)]
+        loaded.all[name] = loaded.parsed[name]
+        if loaded.parsed[name] == nil then
+            texts[name] = sent_spaces[name] and sent_spaces[name].compiled or storage.read_compiled(digest)
+        end
     end
-    return by_hash[hash].parsed
+
+    for name, text in pairs(texts) do
+        local space, found = declared_space.load(text, has_text_times)
+        if #found == 0 then
+            -- Another fiber can have loaded the space during a pause.
+            space = shared_spaces[build_key(name)] or space
+            shared_spaces[build_key(name)] = space
+            loaded.parsed[name] = space
+        end
+        loaded.all[name] = space
+        table.move(found, 1, #found, #loaded.mistakes + 1, loaded.mistakes)
+        if pause ~= nil then
+            pause()
+        end
+    end
+    return loaded
 end
 
---- Returns the parsed spaces of a declaration that the leader has removed last, or nil.
+--- True if load() has nothing to do.
+---@param entry StoredEntry
+function declarations.is_loaded(entry)
+    local loaded = by_hash[entry.hash]
+    return loaded ~= nil and loaded.digest == entry.compiled.digest
+end
+
+--- Returns a stored declaration.
+---@param entry StoredEntry
+---@param pause fun()? Called after each space that was not loaded yet. Can yield.
+---@return LoadedDeclaration
+function declarations.load(entry, pause)
+    if not declarations.is_loaded(entry) then
+        by_hash[entry.hash] = declarations.build(entry.compiled, {}, pause)
+    end
+    return by_hash[entry.hash]
+end
+
+--- Returns the spaces of a declaration that the leader has removed last, or nil.
 ---@param hash string
 ---@return table<string, table>?
 function declarations.find_removed(hash)
     return removed[hash] and removed[hash].parsed
 end
 
-local function remember_removed()
+--- Makes the records match the stored declarations. Returns true if these have changed.
+---@return boolean
+function declarations.follow_stored()
+    if followed_list == stored.list() then
+        return false
+    end
+    followed_list = stored.list()
+
     local newly_removed = {}
-    for _, entry in ipairs(followed_list) do
-        if not stored.has(entry.hash) then
-            newly_removed[entry.hash] = by_hash[entry.hash]
+    for hash, loaded in pairs(by_hash) do
+        if not stored.has(hash) then
+            newly_removed[hash] = loaded
+            by_hash[hash] = nil
         end
     end
     if next(newly_removed) ~= nil then
         removed = newly_removed
     end
-end
-
--- Drops each record that is neither stored nor that of config.yaml. Returns true if one is stored with another variant by now.
-local function drop_outdated()
-    local has_other_variant = false
-    for hash, kept in pairs(by_hash) do
-        local entry = stored.find_entry(hash)
-        local is_replaced = entry ~= nil and entry.variant ~= nil and entry.variant ~= kept.variant
-        if hash ~= own_file.hash and (entry == nil or is_replaced) then
-            by_hash[hash] = nil
-            has_other_variant = has_other_variant or is_replaced
-        end
-    end
-    return has_other_variant
-end
-
----@param list StoredEntry[]
-local function join_hashes(list)
-    local hashes = {}
-    for i, entry in ipairs(list) do
-        hashes[i] = entry.hash
-    end
-    return table.concat(hashes, ' ')
-end
-
--- The declaration of this node counts as the newest even before it is stored, so its addition changes nothing.
-local function has_other_order()
-    local before = join_hashes(followed_list)
-    local now = join_hashes(stored.list())
-    return now ~= before and now ~= before .. ' ' .. own_file.hash
-end
-
---- Makes the records match the stored declarations. Returns true if these have changed in a way that matters for catalogs.
----@return boolean
-function declarations.follow_stored()
-    remember_removed()
-    local has_other_variant = drop_outdated()
-    local has_changed = has_other_variant or has_other_order()
-    followed_list = stored.list()
     -- A declaration cannot be read after its removal.
     for _, entry in ipairs(followed_list) do
-        if entry.hash ~= own_file.hash then
-            declarations.load(entry.hash)
-        end
+        declarations.load(entry)
     end
-    return has_changed
+    return true
 end
 
 return declarations

@@ -1,7 +1,6 @@
--- Matches `removed_spaces` of a config.yaml with the stored spaces, and finds the reasons why a space must not be dropped. Changes
+-- Matches `removed_spaces` of a declaration with the stored spaces, and finds the reasons why a space must not be dropped. Changes
 -- nothing. schema/space_drops.lua drops the spaces.
 local binding = require('records.catalog.binding')
-local entries = require('records.declaration.entries')
 local foreign_keys = require('records.catalog.foreign_keys')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
@@ -27,23 +26,18 @@ local REFERENCED = '%s refers to %s; first release that space without the refere
 local FOREIGN_KEY = '%s has a foreign key to %s; first drop that key in Tarantool'
 local NOT_STORED = 'no stored space has the name %s; if the space was dropped, you can delete this entry'
 
----@param name any
+---@param name string?
 ---@return string?
 local function find_stored_name(name)
-    if type(name) ~= 'string' then
-        return nil
-    end
-    return binding.stored_name({name = name})
+    return name and binding.stored_name({name = name})
 end
 
--- Returns {stored name -> declared name}. Reads the unparsed declaration, because a space with a mistake must be safe too.
----@param given table
----@return table<string, string>
-local function collect_declared_names(given)
+-- Returns {stored name -> declared name}.
+local function collect_declared_names(declared)
     local declared_names = {}
-    for name, space in pairs(given) do
-        declared_names[find_stored_name(tostring(name))] = name
-        local former_name = find_stored_name(entries.table_of(space).renamed_from)
+    for name, space in pairs(declared) do
+        declared_names[find_stored_name(name)] = name
+        local former_name = find_stored_name(space.renamed_from)
         if former_name ~= nil then
             declared_names[former_name] = name
         end
@@ -62,11 +56,11 @@ local function belongs_to_other_program(name)
     return not ownership.is_claimed(name) or ownership.is_existing({name = name})
 end
 
----@param fields any Declared fields, or a stored format.
+---@param fields table[] Declared fields, or a stored format.
 ---@param name string
 local function has_reference(fields, name)
-    for _, field in ipairs(entries.table_of(fields)) do
-        if find_stored_name(entries.table_of(field).references) == name then
+    for _, field in ipairs(fields) do
+        if find_stored_name(field.references) == name then
             return true
         end
     end
@@ -74,7 +68,7 @@ local function has_reference(fields, name)
 end
 
 ---@class RemovingFile
----@field given table The key `spaces`, not parsed.
+---@field declared table<string, table>
 ---@field declared_names table<string, string> By stored name.
 ---@field is_removed table<string, boolean> By stored name.
 
@@ -88,7 +82,7 @@ local function describe_referrer(space, file)
         local fields = row.format
         if declared_name ~= nil then
             -- The release drops each stored reference that the declaration lacks.
-            fields = entries.table_of(file.given[declared_name]).fields
+            fields = file.declared[declared_name].fields
         end
 
         if not file.is_removed[row.name] and has_reference(fields, space.name) then
@@ -120,18 +114,17 @@ local function find_obstacle(space, file)
     return describe_referrer(space, file)
 end
 
---- Returns what a config.yaml would drop on this shard. An entry can be any name that its space has had. Does not yield.
+--- Returns what a declaration would drop on this shard. An entry can be any name that its space has had. Does not yield.
 ---@param names string[]? The key `removed_spaces`.
----@param given any The key `spaces`, not parsed.
+---@param declared table<string, table> All spaces of the declaration, also those that this Tarantool cannot serve.
 ---@return Removals
-function removed_spaces.match(names, given)
+function removed_spaces.match(names, declared)
     local removals = {spaces = {}, obstacles = {}, warnings = {}}
     if names == nil or #names == 0 then
         return removals
     end
 
-    given = entries.table_of(given)
-    local file = {given = given, declared_names = collect_declared_names(given), is_removed = {}}
+    local file = {declared = declared, declared_names = collect_declared_names(declared), is_removed = {}}
     for _, name in ipairs(names) do
         file.is_removed[binding.stored_name({name = name})] = true
     end

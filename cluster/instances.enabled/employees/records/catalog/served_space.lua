@@ -24,7 +24,7 @@ local binding = require('records.catalog.binding')
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
 local collated_fields = require('records.catalog.collated_fields')
-local conditional_columns = require('records.declaration.conditional_columns')
+local declared_space = require('records.declaration.declared_space')
 local formats = require('records.catalog.formats')
 local indexes = require('records.catalog.indexes')
 local layout = require('records.catalog.layout')
@@ -98,7 +98,7 @@ local function unique_keys_of(space, existing)
     for _, conditional in ipairs(space.conditional_keys) do
         keys[#keys + 1] = conditional_key(space, existing, conditional)
         local collated = collated_fields.with_awaited_collations(conditional.columns)
-        keys[#keys + 1] = collated and conditional_key(space, existing, conditional_columns.replace(conditional, collated))
+        keys[#keys + 1] = collated and conditional_key(space, existing, declared_space.copy_key(conditional, collated))
     end
     for _, handle in ipairs(indexes.handles(existing)) do
         local is_covered = is_declared[indexes.stored_names_of(layout.unique_fields_of(handle, format) or {}, ' ')]

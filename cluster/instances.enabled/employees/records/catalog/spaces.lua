@@ -1,11 +1,11 @@
--- The catalogs of this node (catalog/catalog.lua): that of its config.yaml, and those of the gateways that call it. The database
+-- The catalogs of this node (catalog/catalog.lua): that of its own declaration, and those of the gateways that call it. The database
 -- decides what is served: a declaration can be older or newer than the spaces that the leader has created (schema/schema.lua).
 --
 -- What a node remembers about spaces is a part of one of these records, and ends with that record:
 --
 --   record            one for each       is dropped by                  when
 --   Revision          stored space       revisions.of()                 its row in `_space` or an index has changed, also by a rollback
---   KeptDeclaration   declaration        declarations.follow_stored()   it is not that of config.yaml, and not stored in this variant
+--   LoadedDeclaration declaration        declarations.follow_stored()   it is no longer stored
 --   Memo              parsed space       the garbage collector          no declaration has the space any more
 --   BindingResults    bound space        bound_spaces.get()             its Revision, its owner or a stored name has changed
 --   Catalogs          node               drop_catalogs()                the schema, the share or a declaration has changed
@@ -22,15 +22,16 @@ local declarations = require('records.catalog.declarations')
 local formats = require('records.catalog.formats')
 local gateways = require('records.releases.gateways')
 local meanings = require('records.catalog.meanings')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
 local stored = require('records.releases.stored')
 
 local spaces = {
-    -- {name -> space} of config.yaml, as declaration/declared_space.lua describes them.
+    -- {name -> space} of the declaration of this node (declaration/declared_space.lua). Each activation makes a new table.
     parsed = {},
+    -- The same, with the spaces that this Tarantool cannot serve.
+    all = {},
     -- The space whose name the stored fingerprints of writes leave out: write/fingerprints.lua.
     FIRST = 'employees',
-    parse = declarations.parse,
 }
 
 local UNKNOWN = {status = 'not_applied', code = 'TRY_AGAIN', message = 'This node does not know the declaration of the gateway yet'}
@@ -43,7 +44,7 @@ local mistakes = {}
 ---@field own Catalog?
 ---@field by_hash table<string, Catalog>
 ---@field by_outline table<string, Catalog>
-local catalogs
+local catalogs = {by_hash = {}, by_outline = {}}
 
 -- The {schema_version, share} for which `catalogs` hold. It has `is_prepared` once follow_schema() has seen it.
 local database = {}
@@ -53,11 +54,14 @@ local function drop_catalogs(kept_own)
     catalogs = {own = kept_own, by_hash = {}, by_outline = {}}
 end
 
-function spaces.configure(parsed, found)
-    declarations.configure(parsed, found)
-    spaces.parsed, mistakes = parsed, found
+---@param loaded LoadedDeclaration
+---@param found table[] The problems of the declaration and of the node.
+function spaces.configure(loaded, found)
+    spaces.parsed = table.copy(loaded.parsed)
+    spaces.all = loaded.all
+    mistakes = found
     drop_catalogs()
-    collated_fields.forget_replacements(parsed)
+    collated_fields.forget_replacements(spaces.parsed)
     formats.allow_editing()
 end
 
@@ -94,7 +98,7 @@ local function follow_database()
     end
 end
 
-local function current()
+local function get_catalogs()
     follow_database()
     return catalogs
 end
@@ -106,7 +110,7 @@ function spaces.find_changed_meanings(declared, hash)
         if entry.hash == hash then
             break
         end
-        table.insert(history, declarations.load(entry.hash))
+        table.insert(history, declarations.load(entry).parsed)
     end
     if #history == 0 then
         return {}
@@ -115,13 +119,12 @@ function spaces.find_changed_meanings(declared, hash)
     return meanings.find_changes(history)
 end
 
--- Parses the declarations that another node has stored, and prepares their catalogs, so that no request has to.
+-- Loads the other stored declarations, and prepares their catalogs, so that no request has to.
 local function prepare_stored(pause)
     for _, entry in ipairs(stored.list()) do
-        local is_unknown = entry.hash ~= own_file.hash and not declarations.is_loaded(entry.hash)
         -- The leader can remove a declaration during a pause.
-        if is_unknown and stored.has(entry.hash) then
-            spaces.prepare(declarations.load(entry.hash, pause), pause)
+        if not declarations.is_loaded(entry) and stored.find_entry(entry.hash) == entry then
+            spaces.prepare(declarations.load(entry, pause).parsed, pause)
         end
     end
 end
@@ -136,22 +139,22 @@ function spaces.follow_schema(pause)
     end
     database.is_prepared = true
     local share = database.share
-    if current().own == nil then
+    if get_catalogs().own == nil then
         spaces.prepare(spaces.parsed, pause)
     end
     for _, entry in ipairs(stored.list()) do
-        if entry.hash ~= own_file.hash and declarations.is_loaded(entry.hash) and current().by_hash[entry.hash] == nil then
-            local source = {declared = declarations.load(entry.hash), share = share, is_older = stored.is_older(entry.hash)}
+        if entry.hash ~= active.hash and declarations.is_loaded(entry) and get_catalogs().by_hash[entry.hash] == nil then
+            local source = {declared = declarations.load(entry).parsed, share = share, is_older = stored.is_older(entry.hash)}
             catalog.prepare_other(source, spaces.parsed, pause)
         end
     end
 end
 
--- Like invalidate(), but keeps the catalog of config.yaml if it would only be made again.
+-- Like invalidate(), but keeps the own catalog if it would only be made again.
 function spaces.recheck()
-    local kept = current().own
+    local kept = get_catalogs().own
     local can_keep = kept ~= nil and kept:is_current(spaces.parsed)
-        and next(spaces.find_changed_meanings(spaces.parsed, own_file.hash)) == nil
+        and next(spaces.find_changed_meanings(spaces.parsed, active.hash)) == nil
     drop_catalogs(can_keep and kept or nil)
 end
 
@@ -171,13 +174,16 @@ local function new_catalog(declared, hash, source)
 end
 
 local function own()
-    current().own = catalogs.own or new_catalog(spaces.parsed, own_file.hash, {})
+    get_catalogs().own = catalogs.own or new_catalog(spaces.parsed, active.hash, {})
     return catalogs.own
 end
 
 local function of_stored(hash)
-    local all = current().by_hash
-    all[hash] = all[hash] or new_catalog(declarations.load(hash), hash, {own = own(), is_older = stored.is_older(hash)})
+    local all = get_catalogs().by_hash
+    if all[hash] == nil then
+        local declared = declarations.load(stored.find_entry(hash)).parsed
+        all[hash] = new_catalog(declared, hash, {own = own(), is_older = stored.is_older(hash)})
+    end
     return all[hash]
 end
 
@@ -199,7 +205,7 @@ local function new_outline_catalog(outline, hash)
             table.insert(differing, by_name[name])
         end
     end
-    return new_catalog(spaces.parsed, own_file.hash, source)
+    return new_catalog(spaces.parsed, active.hash, source)
 end
 
 -- A request of several calls can outlast its declaration. Its gateway has another one by then, and so never sends the outline that the
@@ -214,14 +220,14 @@ end
 
 -- The catalog for a call with the hash of a declaration, or without. Raises a reply if this node does not know it yet.
 function spaces.catalog(hash)
-    if hash == nil or hash == own_file.hash then
+    if hash == nil or hash == active.hash then
         return own()
     end
     local outline = gateways.note_call(hash)
     if stored.has(hash) then
         return of_stored(hash)
     end
-    local all = current().by_outline
+    local all = get_catalogs().by_outline
     all[hash] = all[hash] or new_outline_catalog(outline or make_outline_of_removed(hash), hash)
     return all[hash]
 end
@@ -230,7 +236,7 @@ end
 function spaces.other_catalogs()
     local found = {}
     for _, entry in ipairs(stored.list()) do
-        found[#found + 1] = entry.hash ~= own_file.hash and of_stored(entry.hash) or nil
+        found[#found + 1] = entry.hash ~= active.hash and of_stored(entry.hash) or nil
     end
     return found
 end
@@ -239,14 +245,14 @@ end
 function spaces.other_declarations()
     local found = {}
     for _, entry in ipairs(stored.list()) do
-        if entry.hash ~= own_file.hash then
-            table.insert(found, declarations.load(entry.hash))
+        if entry.hash ~= active.hash then
+            table.insert(found, declarations.load(entry).parsed)
         end
     end
     return found
 end
 
--- Returns the set of the spaces of config.yaml, as they are parsed, that another stored declaration lacks or declares differently.
+-- Returns the set of the spaces of this node's declaration that another stored declaration lacks or declares differently.
 function spaces.find_changing()
     local changing = {}
     for _, other in ipairs(spaces.other_declarations()) do
@@ -259,7 +265,7 @@ function spaces.find_changing()
     return changing
 end
 
--- These three are those of the catalog of config.yaml.
+-- These three are those of the own catalog.
 function spaces.declared()
     return own().declared
 end

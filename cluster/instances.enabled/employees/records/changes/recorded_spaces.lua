@@ -1,5 +1,5 @@
 -- Tells changes/recorder.lua which spaces to record in the change log. During a release, gateways can declare spaces that the
--- config.yaml of this node lacks. These spaces are recorded too, so that a leader with an older file leaves no gap in their logs.
+-- declaration of this node lacks. These spaces are recorded too, so that their logs have no gap.
 local binding = require('records.catalog.binding')
 local bound_spaces = require('records.catalog.bound_spaces')
 local entries = require('records.declaration.entries')

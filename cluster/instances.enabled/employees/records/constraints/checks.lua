@@ -1,13 +1,20 @@
--- Compiles one entry of `checks` in config.yaml: a filter on the fields of a row. The gateway has validated it
--- (src/records/declaration/declared-checks.ts). As in SQL, a test has three results: true, false, and nil for "unknown". A comparison with
--- null is unknown, and a row violates a check only if the result is false.
+-- Builds the test for a check or a condition: a filter on the fields of a row. As in SQL, a test has three results: true, false, and nil
+-- for "unknown". A comparison with null is unknown, and a row violates a check only if the result is false.
 local conditions = require('records.read.conditions')
-local entries = require('records.declaration.entries')
 local field_values = require('records.constraints.field_values')
 
 local checks = {}
 
 ---@alias RowTest fun(row: table): boolean?
+
+--- From src/records/declaration/compile-checks.ts.
+---@class CompiledCheck
+---@field kind 'and'|'or'|'not'|'comparison'
+---@field checks CompiledCheck[] The parts, unless it is a comparison.
+---@field field string
+---@field operator string
+---@field operand any
+---@field other_field string? In place of `operand`.
 
 -- The operators that can compare two fields. `type` is an entry of values/types.lua.
 local COMPARISONS = {
@@ -24,9 +31,6 @@ local COMPARISONS = {
 ---@param decisive boolean
 ---@return RowTest
 local function combine(tests, decisive)
-    if #tests == 1 then
-        return tests[1]
-    end
     return function(row)
         local combined = not decisive
         for _, test in ipairs(tests) do
@@ -39,14 +43,6 @@ local function combine(tests, decisive)
         end
         return combined
     end
-end
-
-local function all_of(tests)
-    return combine(tests, false)
-end
-
-local function any_of(tests)
-    return combine(tests, true)
 end
 
 ---@param test RowTest
@@ -77,9 +73,6 @@ end
 
 ---@return RowTest
 local function compare_with_constant(space, field, operator, operand)
-    if operator == 'in' and type(operand) ~= 'table' then
-        operand = {operand}
-    end
     local compiled = conditions.compile(space, field, {[operator] = operand})
     local tests_null = operator == 'is_null'
     return function(row)
@@ -103,45 +96,25 @@ local function use_field(scope, name)
     return field
 end
 
--- Compiles the conditions on one field, such as {gt = 0, lt = {field = 'total'}}.
+---@param check CompiledCheck
 ---@return RowTest
-local function compile_conditions(scope, name, given)
-    local field = use_field(scope, name)
-    local tests = {}
-    for given_operator, operand in pairs(given) do
-        -- An operator can be written as in GraphQL, such as startsWith.
-        local operator = given_operator:gsub('%u', '_%0'):lower()
-        if entries.is_map(operand) then
-            table.insert(tests, compare_fields(field, operator, use_field(scope, operand.field)))
-        else
-            table.insert(tests, compare_with_constant(scope.space, field, operator, operand))
+local function compile_filter(scope, check)
+    if check.kind == 'comparison' then
+        local field = use_field(scope, check.field)
+        if check.other_field ~= nil then
+            return compare_fields(field, check.operator, use_field(scope, check.other_field))
         end
-    end
-    return all_of(tests)
-end
-
-local function compile_filter(scope, given)
-    local function compile_each(filters)
-        local tests = {}
-        for i, filter in ipairs(filters) do
-            tests[i] = compile_filter(scope, filter)
-        end
-        return tests
+        return compare_with_constant(scope.space, field, check.operator, check.operand)
     end
 
     local tests = {}
-    for key, value in pairs(given) do
-        if key == 'and' then
-            table.insert(tests, all_of(compile_each(value)))
-        elseif key == 'or' then
-            table.insert(tests, any_of(compile_each(value)))
-        elseif key == 'not' then
-            table.insert(tests, negate(compile_filter(scope, value)))
-        else
-            table.insert(tests, compile_conditions(scope, key, value))
-        end
+    for i, part in ipairs(check.checks) do
+        tests[i] = compile_filter(scope, part)
     end
-    return all_of(tests)
+    if check.kind == 'not' then
+        return negate(tests[1])
+    end
+    return combine(tests, check.kind == 'or')
 end
 
 --- Returns the test of a check, and the fields that the test reads. Raises an error if the check is invalid.

@@ -1,6 +1,4 @@
--- Builds the constraints of a space (constraints/kinds.lua) from its entry in config.yaml. Only the gateway explains mistakes in
--- them (src/records/declaration/declared-constraints.ts), because it never starts with one.
-local entries = require('records.declaration.entries')
+-- Builds the constraints of a space (constraints/kinds.lua) from those that src/records/declaration/compile-space.ts has compiled.
 local fun = require('fun')
 local kinds = require('records.constraints.kinds')
 
@@ -30,63 +28,52 @@ local function compile_same(space, reference, names, bound_spaces)
     return kinds.same(space, reference, pairs_of_fields)
 end
 
--- True if a permission or a rule can hide a field from callers.
-local function can_be_hidden(space, field)
-    local entry = space.entry.fields[field.place]
-    return entry.permission ~= nil or entry.read ~= nil
+local function build(space, compiled, bound_spaces)
+    local kind, given = compiled.kind, compiled.given
+    if kind == 'check' then
+        return kinds.check(space, given, function(name) return find_field(space, name) end)
+    end
+
+    local field = require_field(space, compiled.field)
+    if kind == 'immutable' then
+        return kinds.immutable(space, field)
+    elseif kind == 'transitions' then
+        return kinds.transitions(field, given)
+    elseif kind == 'tree' then
+        return kinds.tree(space, field)
+    elseif kind == 'scale' then
+        return kinds.scale(field, given)
+    elseif kind == 'same' then
+        return compile_same(space, field, given, bound_spaces)
+    end
+    error(('this node has no constraint of the kind %s; upgrade the nodes'):format(kind), 0)
+end
+
+---@return Constraint[]
+local function build_all(space, list, bound_spaces)
+    local constraints = {}
+    for i, compiled in ipairs(list) do
+        local constraint = build(space, compiled, bound_spaces)
+        constraint.name = compiled.name
+        constraint.given = compiled.given
+        constraint.tests_each_update = compiled.tests_each_update
+        constraints[i] = constraint
+    end
+    return constraints
 end
 
 --- Returns only the `checks` of a bound or served space. Raises an error if one is invalid.
 ---@return Constraint[]
 function compilation.compile_checks(space)
-    local given_checks = entries.table_of(space.entry.checks)
-    local checks = {}
-    for i, name in ipairs(entries.sorted_keys(given_checks)) do
-        local check = kinds.check(space, given_checks[name], function(field_name) return find_field(space, field_name) end)
-        check.name = name
-        check.given = given_checks[name]
-        -- The refusal of an update of other fields would tell the caller something about a hidden field.
-        check.tests_each_update = not fun.any(function(field) return can_be_hidden(space, field) end, check.fields)
-        checks[i] = check
-    end
-    return checks
+    return build_all(space, fun.filter(function(compiled) return compiled.kind == 'check' end, space.declared_constraints):totable())
 end
 
---- Returns the constraints of a space that has `has_constraints`. Raises an error if one is invalid.
+--- Returns the constraints of a space. Raises an error if one is invalid.
 ---@param space table A bound or served space.
 ---@param bound_spaces table<string, BoundSpace> All spaces of its declaration, by stored name.
 ---@return Constraint[]
 function compilation.compile(space, bound_spaces)
-    local constraints = {}
-    local function add(name, given, constraint)
-        constraint.name = name
-        constraint.given = given
-        table.insert(constraints, constraint)
-    end
-
-    for _, entry in ipairs(space.entry.fields) do
-        local field = require_field(space, entry.name)
-        if entry.immutable then
-            add(entry.name .. '.immutable', true, kinds.immutable(space, field))
-        end
-        if entry.transitions ~= nil then
-            add(entry.name .. '.transitions', entry.transitions, kinds.transitions(field, entry.transitions))
-        end
-        if field.is_tree then
-            add(entry.name .. '.tree', true, kinds.tree(space, field))
-        end
-        if entry.scale ~= nil then
-            add(entry.name .. '.scale', entry.scale, kinds.scale(field, entry.scale))
-        end
-        if entry.same ~= nil then
-            add(entry.name .. '.same', entry.same, compile_same(space, field, entry.same, bound_spaces))
-        end
-    end
-
-    for _, check in ipairs(compilation.compile_checks(space)) do
-        table.insert(constraints, check)
-    end
-    return constraints
+    return build_all(space, space.declared_constraints, bound_spaces)
 end
 
 return compilation

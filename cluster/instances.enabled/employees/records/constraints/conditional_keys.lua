@@ -1,6 +1,6 @@
 -- Unique keys with a condition: no two rows that match `where` have the same values in `fields`.
 --
--- Such a key is stored as an ordinary index of all rows, by its columns (declaration/conditional_columns.lua). Tarantool does not enforce
+-- Such a key is stored as an ordinary index of all rows, by its columns (declaration/declared_space.lua). Tarantool does not enforce
 -- it. The transaction of a write searches that index instead, as for a plain key whose stored duplicates prevent its unique index. Two
 -- writes cannot both pass: in memtx, a write sees all earlier writes, even unconfirmed ones, and no other write commits before it ends
 -- (storage/long_writes.lua). Vinyl aborts a transaction if another writes into a range that it has read.

@@ -15,7 +15,7 @@ local kinds = {}
 ---@field name string Such as `ends_after_start` or `status.transitions`.
 ---@field fields table[] The fields that it reads.
 ---@field is_violated fun(row: table, previous: table?, write: ConstrainedWrite): boolean `previous` is nil for a new row.
----@field given any Its value in config.yaml.
+---@field given any What its kind needs, as it was compiled.
 ---@field is_check boolean? True for an entry of `checks`.
 ---@field is_tree boolean?
 ---@field is_scale boolean?
@@ -63,8 +63,7 @@ function kinds.transitions(field, given)
         allowed[value] = {}
     end
     for value, next_values in pairs(given) do
-        -- YAML reads a key such as 1 as a number.
-        allowed[tostring(value)] = validation.set(next_values)
+        allowed[value] = validation.set(next_values)
     end
 
     return {

@@ -2,14 +2,14 @@
 --
 -- A removal cannot be taken back. So a space expires only while every stored declaration (releases/stored.lua) has `expires` on the
 -- same stored field. A new `expires` thus begins when its release is complete, and a rollback before that has removed nothing. An
--- `expires` ends as soon as a leader reads a file without it. A release that leaves `expires` alone does not interrupt it.
+-- `expires` ends as soon as a declaration without it is released. A release that leaves `expires` alone does not interrupt it.
 local buckets = require('records.catalog.buckets')
 local expiry_needs = require('records.catalog.expiry_needs')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
 local spaces = require('records.catalog.spaces')
 
 local eligibility = {
-    WAITS_FOR_RELEASE = 'not all nodes and gateways have the config.yaml with this expires',
+    WAITS_FOR_RELEASE = 'not all gateways have the config.yaml with this expires',
 }
 
 ---@class ExpiringSpace
@@ -64,14 +64,14 @@ local function examine(space, catalog)
     return {name = name, space = served, index = index}
 end
 
---- Returns the spaces of this shard that have `expires` in the config.yaml of this node, by their stored names.
+--- Returns the spaces of this shard that have `expires` in the declaration of this node, by their stored names.
 ---@return table<string, ExpiringSpace>
 function eligibility.list()
     local expiring = {}
     if not has_any_expires() then
         return expiring
     end
-    local catalog = spaces.catalog(own_file.hash)
+    local catalog = spaces.catalog(active.hash)
     for stored_name, space in pairs(catalog.declared) do
         local is_on_this_shard = space.sharding_key ~= nil or buckets.is_home()
         if space.expires ~= nil and is_on_this_shard then

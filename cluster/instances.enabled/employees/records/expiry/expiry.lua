@@ -7,7 +7,7 @@ local binding = require('records.catalog.binding')
 local eligibility = require('records.expiry.eligibility')
 local fiber = require('fiber')
 local leadership = require('replicaset.leadership')
-local own_file = require('records.releases.own_file')
+local active_declaration = require('records.releases.active')
 local ownership = require('records.catalog.ownership')
 local pause = require('records.tasks.pause')
 local problems = require('records.declaration.problems')
@@ -57,11 +57,11 @@ local function list_active()
         end
     end
 
-    local hash = own_file.hash
+    local hash = active_declaration.hash
     local term = leadership.term()
     local schema_version = binding.schema_version()
     return active, function()
-        local is_unchanged = own_file.hash == hash and leadership.term() == term and binding.schema_version() == schema_version
+        local is_unchanged = active_declaration.hash == hash and leadership.term() == term and binding.schema_version() == schema_version
         return is_unchanged and may_remove()
     end
 end

@@ -6,7 +6,7 @@ local dependents = require('records.write.dependents')
 local fibers = require('replicaset.fibers')
 local leadership = require('replicaset.leadership')
 local long_writes = require('records.storage.long_writes')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
 local recorder = require('records.changes.recorder')
 local steps = require('records.write.steps')
 local transient_errors = require('replicaset.transient_errors')
@@ -80,7 +80,7 @@ local function parse_step(space, rows)
         -- `expected` keeps a row whose time a client has changed meanwhile.
         items[i] = {id = wire.id(space.key, row), expected = {[field.name] = wire.value(field.type, row[field.number])}}
     end
-    local step = steps.parse({space = space.declared_name, operation = 'remove_many', arguments = {items = items}}, own_file.hash)
+    local step = steps.parse({space = space.declared_name, operation = 'remove_many', arguments = {items = items}}, active.hash)
     if step.problem ~= nil then
         error('its id does not fit the declaration', 0)
     end

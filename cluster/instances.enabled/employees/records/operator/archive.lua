@@ -2,7 +2,7 @@
 local archive_mark = require('records.storage.archive_mark')
 local buckets = require('records.catalog.buckets')
 local leadership = require('replicaset.leadership')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
 local steps = require('records.operator.steps')
 local trusted_clock = require('replicaset.trusted_clock')
 local vshard = require('records.catalog.vshard')
@@ -69,7 +69,7 @@ archive.mark = steps.writing_on_leader(function(request)
     local mark = {
         at = at,
         archived_until = request.archivedUntil or previous.archived_until,
-        declaration = own_file.hash,
+        declaration = active.hash,
         gap = request.gap,
     }
     box.space._schema:replace({archive_mark.KEY, mark})

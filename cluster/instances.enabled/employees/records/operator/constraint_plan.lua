@@ -1,6 +1,7 @@
 -- Plans the constraints that a new config.yaml adds to a space, for operator/plan.lua. Stored rows that contradict a new constraint
 -- can stay, so they are only a warning. `immutable` and `transitions` are about changes, so no stored row can contradict them.
 local agreement = require('records.schema.agreement')
+local are_same = require('records.values.same_values')
 local buckets = require('records.catalog.buckets')
 local compilation = require('records.constraints.compilation')
 local contradictions = require('records.schema.contradictions')
@@ -19,23 +20,6 @@ local constraint_plan = {}
 
 local NO_WRITE = {}
 local MAX_NAMED_CYCLES = 10
-
-local function is_equal(a, b)
-    if type(a) ~= 'table' or type(b) ~= 'table' then
-        return a == b
-    end
-    for key, value in pairs(a) do
-        if not is_equal(value, b[key]) then
-            return false
-        end
-    end
-    for key in pairs(b) do
-        if a[key] == nil then
-            return false
-        end
-    end
-    return true
-end
 
 -- Returns a key that a rename does not change. A check has a name of its own, and any other constraint is named after its field.
 local function identify(constraint)
@@ -56,7 +40,7 @@ end
 
 local function is_unchanged(running, wanted)
     if running.reference == nil then
-        return is_equal(running.given, wanted.given)
+        return are_same(running.given, wanted.given)
     end
     return has_pairs_of(running, wanted) and has_pairs_of(wanted, running)
 end
@@ -155,7 +139,7 @@ local function test_limits(plan, space, tests_all)
     local running = spaces.declared()[space.name]
     local can_scan = box.space[space.name].engine ~= 'vinyl'
     for _, field in ipairs(space.listed) do
-        if can_scan and limit_plan.needs_test(space, field, running, tests_all) then
+        if can_scan and limit_plan.needs_test(field, running, tests_all) then
             warn_of_rows(plan, space, 'min or max of ' .. field.name, limit_plan.find_rows(space, field))
         end
     end

@@ -32,17 +32,15 @@ end
 --- True if the stored values of a declared field must be compared with its limits.
 ---@param running BoundSpace? The same space in the running declaration.
 ---@param tests_all boolean? True to test a declared limit even if it is not new.
-function limit_plan.needs_test(space, field, running, tests_all)
-    if field.type.limits == nil or field.type_name == 'varbinary' then
+function limit_plan.needs_test(field, running, tests_all)
+    if not field.type.has_limits or field.type_name == 'varbinary' then
         return false
     end
-    local entry = space.entry.fields[field.place]
-    local has_declared_limit = entry.min ~= nil or entry.max ~= nil
     if tests_all then
-        return has_declared_limit
+        return field.has_declared_limit
     end
     local running_field = running and running.fields[field.number]
-    if has_declared_limit and running_field ~= nil and released_rows.changes_field(running, field) then
+    if field.has_declared_limit and running_field ~= nil and released_rows.changes_field(running, field) then
         return true
     end
     return running_field ~= nil and running_field.type_name == field.type_name and is_narrower(field, running_field)

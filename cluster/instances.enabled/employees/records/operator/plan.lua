@@ -7,12 +7,12 @@ local build_plan = require('records.operator.build_plan')
 local catalog = require('records.catalog.catalog')
 local constraint_plan = require('records.operator.constraint_plan')
 local expiry_plan = require('records.operator.expiry_plan')
-local hash = require('records.declaration.hash')
 local hiding_plan = require('records.operator.hiding_plan')
 local integrity_plan = require('records.operator.integrity_plan')
+local declarations = require('records.catalog.declarations')
 local layout = require('records.catalog.layout')
 local needs = require('records.catalog.needs')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
 local ownership = require('records.catalog.ownership')
 local plan_warnings = require('records.operator.plan_warnings')
 local problems = require('records.declaration.problems')
@@ -21,12 +21,11 @@ local removed_spaces = require('records.catalog.removed_spaces')
 local slices = require('records.storage.slices')
 local space_plan = require('records.operator.space_plan')
 local spaces = require('records.catalog.spaces')
-local validation = require('records.values.validation')
 
 ---@class PlanContext
 ---@field new_spaces table<string, BoundSpace>
----@field catalogs_in_use Catalog[] Those of each config.yaml that is still served.
----@field is_unchanged table<string, boolean> The set of the names of the spaces that the command knows to be unchanged.
+---@field catalogs_in_use Catalog[] Those of each declaration that is still served.
+---@field sent_spaces table<string, table> The command knows that the other spaces are unchanged.
 ---@field tests_all boolean? True to test the stored rows against the constraints that are not new, too.
 ---@field is_backup boolean? True if this process has only opened a backup.
 ---@field integrity IntegrityFindings
@@ -90,7 +89,7 @@ local function add_space(plan, space, context)
 
     space_plan.add(plan, space, context)
     -- Without a layout, a command matches the fields by their declared positions.
-    local needs_layout = not context.is_unchanged[space.declared_name] or not is_stored_as_declared(space)
+    local needs_layout = context.sent_spaces[space.declared_name] ~= nil or not is_stored_as_declared(space)
     if needs_layout then
         table.insert(plan.layouts, describe_layout(space))
     end
@@ -124,18 +123,22 @@ local function add_removals(plan, removals)
     end
 end
 
--- Returns the plan for the declaration `given`. `options.is_backup` says that this process has only opened a backup. The time and
--- memory of the steps are then not estimated, because the process has no peers, and its host can differ from the hosts of the nodes.
--- `options.access` and `options.removed_spaces` are these keys of the same file, which are part of its hash.
--- A command that has the running declaration gives the `options.unchanged_names` of spaces, and the plan omits what it knows.
----@param options {is_backup: boolean?, access: table?, removed_spaces: string[]?, settings: BuildSettings?, unchanged_names: string[]?}?
-local function make_plan(given, options)
-    options = options or {}
+---@class PlanOptions
+---@field is_backup boolean? True if this process has only opened a backup. The time and memory of the steps are then not estimated,
+--- because the process has no peers, and its host can differ from the hosts of the nodes.
+---@field tests_all boolean? True to test the stored rows against old constraints too.
+---@field settings BuildSettings?
+
+-- Returns the plan for a declaration. It omits the layouts of the spaces that were not sent, if they are stored as declared.
+---@param declaration SentDeclaration
+---@param options PlanOptions
+local function make_plan(declaration, options)
     local pause = slices.new_pause()
-    local parsed, mistakes = spaces.parse(given, pause)
-    spaces.prepare(parsed, pause)
-    local changed_meanings = spaces.find_changed_meanings(parsed, hash.compute(given, options.access, options.removed_spaces, pause))
-    local new_spaces, binding_problems = catalog.bind(parsed, changed_meanings)
+    local loaded = declarations.build(declaration.summary, declaration.spaces, pause)
+    local mistakes, removed_names = loaded.mistakes, declaration.summary.removed_spaces
+    spaces.prepare(loaded.parsed, pause)
+    local changed_meanings = spaces.find_changed_meanings(loaded.parsed, declaration.hash)
+    local new_spaces, binding_problems = catalog.bind(loaded.parsed, changed_meanings)
     local declaration_problems = problems.sorted(mistakes, binding_problems)
 
     local plan = {
@@ -143,21 +146,16 @@ local function make_plan(given, options)
         obstacles = as_array(problems.texts(declaration_problems)),
         warnings = as_array({}),
         layouts = as_array({}),
-        current_access = own_file.access,
         is_measured = not options.is_backup,
     }
-    if options.unchanged_names == nil then
-        -- The running declaration, which the command compares with the new one.
-        plan.current = hash.extract_essence(own_file.given)
-    end
 
     -- During a release, gateways can use other declarations than that of this node.
-    local catalogs_in_use = {spaces.catalog(own_file.hash), unpack(spaces.other_catalogs())}
+    local catalogs_in_use = {spaces.catalog(active.hash), unpack(spaces.other_catalogs())}
     ---@type PlanContext
     local context = {
         new_spaces = new_spaces,
         catalogs_in_use = catalogs_in_use,
-        is_unchanged = validation.set(options.unchanged_names or {}),
+        sent_spaces = declaration.spaces,
         tests_all = options.tests_all,
         is_backup = options.is_backup,
         integrity = integrity_plan.new_findings(),
@@ -169,16 +167,16 @@ local function make_plan(given, options)
         if plan.is_measured then
             build_plan.complete(plan, space, {first_step = first_step, settings = options.settings or {}})
         end
-        constraint_plan.add(plan, space, new_spaces, options and options.tests_all)
+        constraint_plan.add(plan, space, new_spaces, options.tests_all)
         expiry_plan.add(plan, space, removal_obstacles)
         pause()
     end
     add_integrity_findings(plan, context.integrity)
-    add_removals(plan, removed_spaces.match(options.removed_spaces, given))
+    add_removals(plan, removed_spaces.match(removed_names, loaded.all))
 
-    -- A space with a mistake is missing from `new_spaces` although the file declares it, and would get a false warning.
+    -- A space that this Tarantool cannot serve is missing from `new_spaces` although the file declares it, and would get a false warning.
     if #mistakes == 0 then
-        hiding_plan.add_spaces(plan, options.removed_spaces or {}, context)
+        hiding_plan.add_spaces(plan, removed_names, context)
     end
     for _, warning in ipairs(plan_warnings.find(plan.steps)) do
         table.insert(plan.warnings, warning)

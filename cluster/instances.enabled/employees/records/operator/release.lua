@@ -1,18 +1,16 @@
--- The steps that `employee-gateway plan`, `release` and `start` call on a node to apply a changed config.yaml (src/admin/release).
--- The `spaces` of that file are the declaration. A served space is the part of a declared space that requests can use already. The
--- leader changes its stored spaces in the background; until that is done, a served space can lack declared fields.
+-- The steps that `employee-gateway plan`, `release` and `start` call on a node to apply a changed declaration (src/admin/release).
+-- A served space is the part of a declared space that requests can use already. The leader changes its stored spaces in the background;
+-- until that is done, a served space can lack declared fields.
+local activation = require('records.schema.activation')
 local agreement = require('records.schema.agreement')
-local alterations = require('records.schema.alterations')
-local binding = require('records.catalog.binding')
 local checkpoint = require('records.rebuild.checkpoint')
-local entries = require('records.declaration.entries')
 local expiry_plan = require('records.operator.expiry_plan')
 local failures = require('records.rebuild.failures')
 local fun = require('fun')
 local gateways = require('records.releases.gateways')
 local layout = require('records.catalog.layout')
 local make_plan = require('records.operator.plan')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
 local ownership = require('records.catalog.ownership')
 local preparation = require('records.schema.preparation')
 local problems = require('records.declaration.problems')
@@ -22,9 +20,9 @@ local refusals = require('records.releases.refusals')
 local retired = require('records.releases.retired')
 local row_progress = require('records.storage.row_progress')
 local schema = require('records.schema.schema')
-local space_drops = require('records.schema.space_drops')
 local spaces = require('records.catalog.spaces')
 local steps = require('records.operator.steps')
+local storage = require('records.releases.storage')
 local stored = require('records.releases.stored')
 local value_pages = require('records.storage.value_pages')
 
@@ -34,41 +32,43 @@ local release = {}
 
 release.read_values = steps.on_leader(function(...) return rebuild.scan_between_swaps(value_pages.read, ...) end)
 
--- Takes {spaces, access, removed_spaces} of a config.yaml, and `tests_all`: true to test the stored rows against old constraints too.
--- `settings` are those of operator/build_plan.lua.
-release.plan_with_options = steps.on_leader(function(request)
-    return rebuild.scan_between_swaps(make_plan, request.spaces, request)
+-- Takes {declaration, tests_all, settings}: see operator/plan.lua. With `running_digest`, the declaration lacks the spaces that the one
+-- with this digest has alike, and the result is nil if this node has another one. Otherwise the plan has the source of the running one.
+release.plan = steps.on_leader(function(request)
+    if stored.needs_upgrade() then
+        steps.refuse(steps.CODES.FAILED, stored.explain_lack())
+    end
+    activation.follow()
+    if request.running_digest ~= nil then
+        return request.running_digest == active.digest and rebuild.scan_between_swaps(make_plan, request.declaration, request)
+    end
+
+    local running = stored.find_running()
+    local source = running and storage.read_source(running)
+    local plan = rebuild.scan_between_swaps(make_plan, request.declaration, request)
+    plan.running = source
+    return plan
 end)
 
--- Like `plan_with_options`, but `spaces` lacks the spaces in `unchanged_names`, which are the same as in the declaration with the
--- `running_variant`. Returns nil if this node has another declaration.
-release.plan_changes = steps.on_leader(function(request)
-    if request.running_variant ~= own_file.variant then
-        return nil
-    end
-    local given = table.copy(request.spaces)
-    for _, name in ipairs(request.unchanged_names) do
-        given[name] = own_file.given[name]
-    end
-    return rebuild.scan_between_swaps(make_plan, given, request)
+-- Makes a declaration the current one of this shard. The leader then applies it.
+---@param declaration SentDeclaration
+release.store = steps.writing_on_leader(function(declaration)
+    storage.write({declaration}, declaration.hash)
+    retired.reinstate({hash = declaration.hash, variant = declaration.summary.variant})
+    failures.announce_release()
+    activation.renew()
+    return true
 end)
 
--- Reads config.yaml again. Returns the hash and the variant of its declaration.
-function release.reload(options)
+-- Reads config.yaml again, for the options of Tarantool and the list of nodes.
+function release.reload()
     local config = require('config')
     -- Tarantool 2.6 has no config.info.
     if config.info ~= nil and config:info().status:endswith('_in_progress') then
         steps.refuse(steps.CODES.RELOADING, 'It is still applying a configuration')
     end
-
-    -- Only a release passes options.
-    if options ~= nil then
-        failures.announce_release()
-    end
     config:reload()
-    -- Lets the leaders see the new hash of this node.
-    agreement.publish()
-    return {hash = own_file.hash, variant = own_file.variant}
+    return true
 end
 
 local function get_wal_position()
@@ -110,7 +110,7 @@ end
 
 -- Returns the messages of the problems that must stop a release.
 local function list_obstacles()
-    local catalog = spaces.catalog(own_file.hash)
+    local catalog = spaces.catalog(active.hash)
     local obstacles = {}
     for _, problem in ipairs(schema.problems()) do
         if is_obstacle(problem, catalog) then
@@ -120,17 +120,18 @@ local function list_obstacles()
     return problems.texts(obstacles)
 end
 
--- Returns how far this leader has applied its file. src/admin/steps/step-results.ts describes the keys.
+-- Returns how far this leader has applied its declaration. src/admin/steps/step-results.ts describes the keys.
 release.progress = steps.on_leader(function()
     local running_rebuild = rebuild_progress.report()
     if running_rebuild == nil then
-        -- Wakes the fiber that checks whether all nodes have the file.
+        -- Wakes the fiber that checks whether all shards and gateways agree.
         agreement.condition:signal()
     end
     -- A command ignores the steps until `is_ensured`, and each change of the schema would make this list rebuild all catalogs.
     local waiting_expiries = preparation.is_done() and expiry_plan.list_waiting() or {}
+    local running = stored.find_running()
     return {
-        hash = own_file.hash,
+        variant = running and running.variant,
         is_ensured = preparation.is_done(),
         is_changing = schema.is_changing(),
         stage = agreement.stage(),
@@ -144,36 +145,6 @@ release.progress = steps.on_leader(function()
     }
 end)
 
--- Adds `space.field` to the set `is_erased` for each field that is listed as `removed`, and is still stored.
-local function add_pending_erasures(is_erased, space)
-    local box_space = box.space[space.name]
-    if box_space == nil or space.conflict ~= nil then
-        return
-    end
-
-    local format = box_space:format()
-    for _, name in ipairs(space.removed or {}) do
-        if binding.find_field(format, name) ~= nil then
-            is_erased[('%s.%s'):format(space.declared_name, name)] = true
-        end
-    end
-end
-
--- Returns `space.field` for each field, and the name of each space, that this leader has erased since its start, or will erase.
-release.erasures = steps.on_leader(function()
-    local is_erased = table.copy(alterations.erased)
-    for _, space in pairs(spaces.declared()) do
-        add_pending_erasures(is_erased, space)
-    end
-    for name in pairs(space_drops.dropped) do
-        is_erased[name] = true
-    end
-    for _, space in ipairs(space_drops.find_pending().spaces) do
-        is_erased[space.declared_name] = true
-    end
-    return setmetatable(entries.sorted_keys(is_erased), {__serialize = 'seq'})
-end)
-
 -- Stores {id, hash} of a release. Gateways see the announcement in the status of the leader, and reload.
 release.announce = steps.on_leader(function(announcement)
     retired.reinstate(announcement)
@@ -182,9 +153,9 @@ release.announce = steps.on_leader(function(announcement)
 end)
 
 -- Ends the release of `request.variant`: the nodes refuse the earlier rules from now on, except for those of `request.in_use`. Returns
--- the gateways that have missed the release, as far as they are still connected; or nil if this leader has another file.
+-- the gateways that have missed the release, as far as they are still connected; or nil if this leader has another declaration.
 release.retire_others = steps.writing_on_leader(function(request)
-    if request.variant ~= own_file.variant or not preparation.is_done() then
+    if request.variant ~= active.variant or not preparation.is_done() then
         return nil
     end
     retired.add_others(request.in_use)
@@ -202,13 +173,14 @@ release.wait_for_schema = steps.on_leader(function()
     return get_wal_position()
 end)
 
--- Waits until this node has replicated up to the WAL position of another node.
+-- Waits until this node has replicated up to the WAL position of another node, and has the declaration of that time.
 function release.wait_for_position(position)
     local function has_caught_up()
         local replicated_lsn = box.info.vclock[position.id] or 0
         return replicated_lsn >= position.lsn
     end
     steps.wait_until(has_caught_up, TIMEOUT_SECONDS, 'replication takes more than %d s')
+    activation.follow()
 end
 
 return release

@@ -3,8 +3,8 @@
 local fiber = require('fiber')
 local json = require('json')
 local leadership = require('replicaset.leadership')
-local protocol = require('records.releases.protocol')
 local transient_errors = require('replicaset.transient_errors')
+local version = require('records.releases.version')
 
 -- Why a step was refused. The command repeats the step after any code but FAILED.
 local CODES = {
@@ -122,7 +122,7 @@ local function call_step(name, argument)
     local step = require('records.operator.' .. module_name)[function_name]
     if step == nil then
         -- A newer command calls no step of this node.
-        steps.refuse(CODES.FAILED, protocol.describe_too_old('This command'))
+        steps.refuse(CODES.FAILED, ('This command is older than the nodes; use that of version %s'):format(version))
     end
     return step(argument)
 end

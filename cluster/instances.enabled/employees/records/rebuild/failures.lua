@@ -1,19 +1,19 @@
 -- Remembers that a change of all rows of a large space has failed, so that no leader repeats it before the next release.
 local leadership = require('replicaset.leadership')
 local memory_limit = require('replicaset.memory_limit')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
 
 local failures = {}
 
 -- Of a row in _schema: {KEY, describe_settings(), {stored name of a space -> message}}.
 local KEY = 'records_failed_builds'
 
----@type 'announced'|'due'|nil A retry must wait until the reload has applied its settings.
+---@type 'announced'|'due'|nil A retry must wait until the released declaration is active, with its settings.
 local retry
 
--- Another declaration or more memory ends a failure also if a restart has brought it.
+-- Another declaration or more memory ends a failure.
 local function describe_settings()
-    return ('%s %.0f'):format(own_file.hash, memory_limit.get())
+    return ('%s %.0f'):format(active.hash, memory_limit.get())
 end
 
 ---@return table<string, string>
@@ -72,12 +72,12 @@ function failures.record(space_name, message)
     store_messages(messages)
 end
 
---- Called before a release reloads config.yaml. A follower does not count, or each follower would try once when it is elected.
+--- Called on the leader when a release has stored its declaration.
 function failures.announce_release()
-    retry = leadership.may_write() and 'announced' or nil
+    retry = 'announced'
 end
 
-function failures.note_reload()
+function failures.note_activation()
     retry = retry and 'due'
 end
 

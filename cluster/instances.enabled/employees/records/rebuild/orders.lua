@@ -1,7 +1,6 @@
 -- Chooses between a rebuild and a direct build, and collects the changes that one pass of the schema leaves to rebuilds. See rebuild.lua.
 local copy = require('records.rebuild.copy')
 local failures = require('records.rebuild.failures')
-local fiber = require('fiber')
 local layout = require('records.catalog.layout')
 local leadership = require('replicaset.leadership')
 local memory = require('records.rebuild.memory')
@@ -32,37 +31,25 @@ local orders = {
 ---@field entries table<integer, table>
 ---@field changes table<string, boolean> The set of the names of the changes.
 
--- Seconds after a reload, in which a release brings the file to all nodes that are up.
-local ROLLOUT_TIME = 10
-local POLL_INTERVAL = 0.2
 -- The leader asks for a little less memory than a plan does, so that the rows of the seconds in between cause no direct build.
 local TOLERANCE = 0.97
 local INTERRUPTED = 'a change of the leader has interrupted the direct build of its index or format'
 
 local configured_min_rows
-local configured_at = 0
--- True after the first swap since the last reload.
+-- True after the first swap since the last activation of a declaration.
 local has_rebuilt = false
 local pass_term
 ---@type table<string, RebuildOrder>, table<string, RebuildOrder> The orders of this pass and of the last pass, by stored name.
 local current, previous = {}, {}
 ---@type table<string, boolean> For each space that this pass has asked about: true for a rebuild.
 local choices = {}
----@type table<string, boolean>
-local is_expecting = {}
 ---@type string? The stored name of the large space whose direct build is running.
 local directly_built
 
 ---@param min_rows integer? The setting `rebuild_min_rows`.
 function orders.configure(min_rows)
     configured_min_rows = min_rows
-    configured_at = fiber.clock()
     has_rebuilt = false
-end
-
--- True while other nodes can still be about to read the config.yaml of this node.
-local function is_file_recent()
-    return fiber.clock() < configured_at + ROLLOUT_TIME
 end
 
 function orders.begin_pass()
@@ -71,7 +58,6 @@ function orders.begin_pass()
     pass_term = leadership.term()
     current = {}
     choices = {}
-    is_expecting = {}
     failures.forget_after_release()
 end
 
@@ -107,11 +93,6 @@ local function can_rebuild(space)
     local new_indexes = layout.list_missing_indexes(spaces.declared()[space.name])
     local options = {copy_bytes = TOLERANCE * memory.estimate_copy(space, #new_indexes)}
     local obstacle, short_of_memory = obstacles.find(space, options)
-    -- The same release can raise memtx.memory.
-    while short_of_memory == 'peer' and is_file_recent() do
-        fiber.sleep(POLL_INTERVAL)
-        obstacle, short_of_memory = obstacles.find(space, options)
-    end
     if short_of_memory ~= nil and has_rebuilt then
         -- The indexes of that rebuild have taken the room, so the plan has not warned of a direct build.
         failures.record(space.name, obstacle)
@@ -195,18 +176,6 @@ function orders.build(space, change, build_directly)
     else
         build_directly()
     end
-end
-
---- Notes that a space gets a further change when all nodes have the file.
----@param space_name string
-function orders.expect_more(space_name)
-    is_expecting[space_name] = true
-end
-
---- True if that change will probably be ordered within seconds.
----@param space_name string
-function orders.are_more_expected(space_name)
-    return is_expecting[space_name] == true and is_file_recent()
 end
 
 --- Returns the orders of this pass, by the stored names of their spaces.

@@ -3,7 +3,7 @@
 local failures = require('records.rebuild.failures')
 local leadership = require('replicaset.leadership')
 local orders = require('records.rebuild.orders')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
 local pending_constraints = require('records.catalog.pending_constraints')
 local progress = require('records.rebuild.progress')
 local spaces = require('records.catalog.spaces')
@@ -61,7 +61,7 @@ function pending_reasons.report()
         return nil
     end
     local reports = {}
-    for i, constraint in ipairs(pending_constraints.list(spaces.catalog(own_file.hash))) do
+    for i, constraint in ipairs(pending_constraints.list(spaces.catalog(active.hash))) do
         reports[i] = {name = constraint.name, has_stopped = find_failure(constraint) ~= nil}
     end
     return reports

@@ -60,11 +60,9 @@ local function finish(order)
     log.info('Rebuilt %s', order.space_name)
 end
 
----@param order RebuildOrder
-local function should_postpone_start(order)
-    local can_share_copy = orders.are_more_expected(order.space_name)
-    -- A checkpoint holds the memory of the space or copy that was dropped last.
-    return can_share_copy or box.info.gc().checkpoint_is_in_progress
+-- A checkpoint holds the memory of the space or copy that was dropped last.
+local function should_postpone_start()
+    return box.info.gc().checkpoint_is_in_progress
 end
 
 ---@param order RebuildOrder
@@ -74,7 +72,7 @@ local function advance(order, ensure_again)
         -- A later step of this pass has changed the space.
         ensure_again()
     elseif copy.find() == nil then
-        if not should_postpone_start(order) then
+        if not should_postpone_start() then
             copier.attempt(order.space_name, function() start(order) end)
         end
     -- vshard would take the end of the dropped space for the end of the bucket that it sends. No further move begins meanwhile.
@@ -136,7 +134,7 @@ function rebuild.configure(options)
     copier.configure(options.ensure_again)
     mirror.start()
     obstacles.announce()
-    failures.note_reload()
+    failures.note_activation()
 end
 
 return rebuild

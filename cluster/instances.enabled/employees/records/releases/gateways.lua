@@ -1,8 +1,8 @@
--- Tracks which declarations the gateways that call this node have. Each call has the hash of the gateway's declaration. If the node knows
--- that hash neither from its own file nor from the database, it asks for an outline in the next status poll. An outline has the names of
+-- Tracks which declarations the gateways that call this node have. Each call has the hash of the gateway's declaration. If that is not
+-- stored, the node asks for an outline in the next status poll. An outline has the names of
 -- the spaces and of their fields, in order: a list of `NamedSpace` (catalog/meanings.lua).
 local fiber = require('fiber')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
 local own_version = require('records.releases.version')
 local stored = require('records.releases.stored')
 
@@ -121,7 +121,7 @@ function gateways.note_poll(poll)
     end
     local outline = gateways.note_call(tostring(poll.hash), poll.outline)
     note_kind_of_caller(callers[tostring(poll.hash)], poll)
-    return outline == nil and poll.hash ~= own_file.hash and not stored.has(poll.hash)
+    return outline == nil and poll.hash ~= active.hash and not stored.has(poll.hash)
 end
 
 -- Returns the sorted hashes of the other declarations that gateways use now. One with the hash of this node is listed by its variant.
@@ -129,12 +129,12 @@ function gateways.others()
     -- The metatable makes even an empty table a list in the reply.
     local hashes = setmetatable({}, {__serialize = 'seq'})
     for hash, caller in pairs(callers) do
-        if hash ~= own_file.hash and has_called_recently(caller) then
+        if hash ~= active.hash and has_called_recently(caller) then
             table.insert(hashes, hash)
         end
     end
     for variant, caller in pairs(variant_callers) do
-        if caller.hash == own_file.hash and variant ~= own_file.variant and has_called_recently(caller) then
+        if caller.hash == active.hash and variant ~= active.variant and has_called_recently(caller) then
             table.insert(hashes, variant)
         end
     end
@@ -170,7 +170,7 @@ end
 
 -- True if a gateway with the declaration of this node has polled it recently.
 function gateways.any_agrees()
-    local caller = callers[own_file.hash]
+    local caller = callers[active.hash]
     return caller ~= nil and has_called_recently(caller)
 end
 

@@ -1,8 +1,8 @@
 -- Refuses the calls of a gateway whose rules or permissions a complete release has replaced (releases/retired.lua). Commands are never
 -- refused, because no rule applies to them. A command begins each of its connections with a status poll, which says that it is one.
--- Also puts off all calls while the stored data awaits an urgent upgrade (upgrades/upgrades.lua).
+-- Also puts off all calls until the node can serve rows.
 local fiber = require('fiber')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
 local retired = require('records.releases.retired')
 
 local refusals = {}
@@ -15,10 +15,6 @@ local refusals = {}
 
 local MESSAGE = 'A release has replaced the rules or permissions that this gateway has. Put the released files on its host'
 local REPLACED = {status = 'not_applied', code = 'RULES_REPLACED', message = MESSAGE}
-local UNDECIDED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'The nodes are returning to an earlier declaration'}
-local NOT_UPGRADED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'The leader has not upgraded the stored data yet'}
--- After a node has loaded a refused declaration, its callers wait for this long. The leader reinstates it once all nodes have it.
-local REINSTATEMENT_SECONDS = 5
 
 -- Both are keyed by the id of a session. A gateway polls over one connection, and calls over another.
 ---@type table<integer, PolledConnection>
@@ -30,13 +26,14 @@ local is_of_command = {}
 local is_refused = {}
 local followed_list
 
----@type (fun(): boolean)?
-local can_read_data
+--- Nil once it has returned nil.
+---@type (fun(): string?)?
+local explain_delay
 
---- Makes callers try again while `condition` is false.
----@param condition fun(): boolean
-function refusals.wait_until(condition)
-    can_read_data = condition
+--- Makes callers try again until `explain` first returns no message.
+---@param explain fun(): string?
+function refusals.wait_until_ready(explain)
+    explain_delay = explain
 end
 
 local function follow_list()
@@ -51,28 +48,26 @@ local function follow_list()
     end
 end
 
----@param name string? A hash or a variant.
-local function may_be_reinstated(name)
-    local is_own = name == own_file.hash or name == own_file.variant
-    return is_own and fiber.clock() < own_file.loaded_at + REINSTATEMENT_SECONDS
-end
-
 --- Returns the refusal of a read or a write with the hash of a declaration, or nil.
 ---@param hash string?
 ---@return table?
 function refusals.check(hash)
-    if can_read_data ~= nil and not can_read_data() then
-        return NOT_UPGRADED
+    if explain_delay ~= nil then
+        local message = explain_delay()
+        if message ~= nil then
+            return {status = 'not_applied', code = 'TRY_AGAIN', message = message}
+        end
+        explain_delay = nil
     end
     -- The usual call ends here. For it, the polls keep `is_refused` current.
-    if hash == nil or (hash == own_file.hash and not is_refused[hash]) then
+    if hash == nil or (hash == active.hash and not is_refused[hash]) then
         return nil
     end
     follow_list()
     if not is_refused[hash] or is_of_command[box.session.id()] then
         return nil
     end
-    return may_be_reinstated(hash) and UNDECIDED or REPLACED
+    return REPLACED
 end
 
 ---@param connection PolledConnection
@@ -115,11 +110,7 @@ function refusals.note_poll(poll)
     local connection = {hash = poll.hash, variant = poll.variant, host = host, polled_at = fiber.clock()}
     connections[id] = connection
 
-    local name = find_refused_name(connection)
-    if name == nil or may_be_reinstated(name) then
-        return nil
-    end
-    return poll.variant
+    return find_refused_name(connection) and poll.variant
 end
 
 --- Returns the gateways that are connected with another declaration than that of this node, and have not polled for `seconds`.
@@ -131,7 +122,7 @@ function refusals.list_silent_gateways(seconds)
     local silent = setmetatable({}, {__serialize = 'seq'})
     for _, connection in pairs(connections) do
         local name = connection.variant or connection.hash
-        local is_outdated = name ~= own_file.variant and name ~= own_file.hash
+        local is_outdated = name ~= active.variant and name ~= active.hash
         if is_outdated and fiber.clock() >= connection.polled_at + seconds then
             table.insert(silent, {host = connection.host, hash = connection.hash, is_refused = find_refused_name(connection) ~= nil})
         end

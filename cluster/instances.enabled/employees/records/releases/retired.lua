@@ -5,12 +5,12 @@
 --   in_use     a later release has changed who has access, but is not complete: gateways still have this declaration
 --   refused    that release is complete
 --
--- A declaration leaves the list when it is released again, or when all nodes have it in their config.yaml. One that was never stored is
--- not in the list: it can be newer than the nodes.
-local access_changes = require('records.releases.access_changes')
+-- A declaration leaves the list when it is released again. One that was never stored is not in the list: it can be the next one.
 local are_same = require('records.values.same_values')
+local json = require('json')
 local leadership = require('replicaset.leadership')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
+local storage = require('records.releases.storage')
 local stored = require('records.releases.stored')
 local validation = require('records.values.validation')
 
@@ -54,16 +54,55 @@ local function store(list)
     leadership.commit()
 end
 
+-- True if a gateway with the `earlier` space could allow what the `later` space does not. Gateways apply the rules, so a node only
+-- compares their digests. A gateway does not know the fields that only the later space has.
+local function has_other_access(earlier, later)
+    for subject, digest in pairs(earlier.access) do
+        if (later.access[subject] or later.former_access[subject]) ~= digest then
+            return true
+        end
+    end
+    return false
+end
+
+-- Returns the compiled spaces of a declaration that the other one lacks or declares differently.
+---@param entry StoredEntry
+---@param other StoredEntry
+local function read_differing_spaces(entry, other)
+    local spaces = {}
+    for name, digest in pairs(entry.compiled.digests) do
+        if digest ~= other.compiled.digests[name] then
+            spaces[name] = json.decode(storage.read_compiled(digest))
+        end
+    end
+    return spaces
+end
+
+---@param earlier StoredEntry
+---@param later StoredEntry
+local function changes_access(earlier, later)
+    local successors = {}
+    for name, space in pairs(read_differing_spaces(later, earlier)) do
+        successors[name] = space
+        successors[space.renamed_from or name] = space
+    end
+    for name, space in pairs(read_differing_spaces(earlier, later)) do
+        if successors[name] == nil or has_other_access(space, successors[name]) then
+            return true
+        end
+    end
+    return earlier.compiled.access_digest ~= later.compiled.access_digest
+end
+
 -- Returns entries for the stored declarations, and true if one of them differs in access from that of this node.
 ---@return RetiredEntry[], boolean
 local function judge_stored()
-    local own = {spaces = own_file.given, access = own_file.access}
+    local own = stored.find_entry(active.hash)
     local judged = {}
     local has_changed_access = false
     for _, entry in ipairs(stored.list()) do
-        if entry.hash ~= own_file.hash then
-            local earlier = {spaces = stored.read(entry.hash), access = stored.read_access(entry.hash)}
-            local differs = access_changes.exist(earlier, own)
+        if entry ~= own then
+            local differs = changes_access(entry, own)
             table.insert(judged, {name = entry.hash, state = differs and 'in_use' or 'harmless'})
             has_changed_access = has_changed_access or differs
         end
@@ -116,14 +155,7 @@ function retired.add_others(names_in_use)
             entry.state = 'refused'
         end
     end
-    store(omit(list, own_file))
-end
-
---- True if the list has a declaration.
----@param declaration DeclarationId
----@return boolean
-function retired.has(declaration)
-    return #omit(retired.list(), declaration) < #retired.list()
+    store(omit(list, active))
 end
 
 --- Takes a declaration off the list, on the leader. Idempotent.

@@ -1,110 +1,86 @@
--- Tells the leader the stage of a release: how far the new declaration has spread, and so which schema changes may run. Changes that only
--- allow more run at once. Other changes wait, because a leader with another config.yaml would undo them, or because they cannot be
--- undone.
+-- Tells the leader the stage of a release, and so which schema changes may run. Most changes run at once. Those that cannot be undone,
+-- or that would break a gateway with the former declaration, wait until all shards and all gateways have the new one.
 --
--- Each node publishes the hash of its declaration in a temporary space, which the other nodes can read with the privileges of replication.
 -- This module is also a background job: storage/sweeper.lua calls sweep() regularly.
+local active = require('records.releases.active')
 local buckets = require('records.catalog.buckets')
 local fiber = require('fiber')
 local gateways = require('records.releases.gateways')
 local leadership = require('replicaset.leadership')
-local own_file = require('records.releases.own_file')
+local storage = require('records.releases.storage')
 local survey = require('records.sharding.survey')
 
 local agreement = {
-    -- The first stage: only this node is known to have the declaration.
     AT_ONCE = 1,
-    -- Every node of every shard has the same declaration.
-    NODES_AGREE = 2,
-    -- Every node and every gateway has the same declaration.
-    ALL_AGREE = 3,
+    -- Every shard and every gateway has the same declaration.
+    ALL_AGREE = 2,
     -- A signal ends the pause before the next sweep().
     condition = fiber.cond(),
 }
 
--- The temporary space has one row: {HASH_ROW_ID, hash}.
-local HASH_SPACE = 'records.node'
-local HASH_ROW_ID = 1
--- After this time, the hashes of the other nodes must be read again.
+-- After this time, the declarations of the other shards must be read again.
 local CONFIRMATION_SECONDS = 3
 
--- Called when a later stage begins. Nil while no change waits.
-local on_stage_change
--- {hash, at}: the hash that all nodes had at the last check, and the time of that check. Empty if the nodes did not agree.
+-- Called when all agree. Nil unless the leader waits for that.
+local on_agreement
+-- {variant, at}: the variant that all shards had at the last check, and the time of that check. Empty if they did not agree.
 local confirmation = {}
--- The latest stage whose changes the leader has run, or has been told to run by on_stage_change().
-local reported_stage = agreement.AT_ONCE
+local is_watching = false
 
--- Returns the current stage.
+--- True if every shard has stored the declaration of this node as its current one. A command stores it on one shard after the other.
+function agreement.do_shards_agree()
+    if not buckets.is_on() then
+        return true
+    end
+    return confirmation.variant == active.variant and fiber.clock() <= confirmation.at + CONFIRMATION_SECONDS
+end
+
 function agreement.stage()
-    local nodes_agree = confirmation.hash == own_file.hash and fiber.clock() <= confirmation.at + CONFIRMATION_SECONDS
-    if not nodes_agree then
-        return agreement.AT_ONCE
+    if agreement.do_shards_agree() and gateways.all_agree() then
+        return agreement.ALL_AGREE
     end
-    return gateways.all_agree() and agreement.ALL_AGREE or agreement.NODES_AGREE
+    return agreement.AT_ONCE
 end
 
--- Publishes the hash of this node, once the leader has created the space for it. Runs on every node.
-function agreement.publish()
-    local space = box.space[HASH_SPACE]
-    if space == nil or space.index[0] == nil then
-        return
-    end
-    local row = space:get(HASH_ROW_ID)
-    local published_hash = row and row[2]
-    if published_hash ~= own_file.hash then
-        space:replace({HASH_ROW_ID, own_file.hash})
-    end
-end
-
--- Makes sweep() check the other nodes regularly, and call `callback` when a stage after `handled_stage` begins. `handled_stage` is the
--- stage whose changes the caller has just run. A nil callback ends the watch. Runs on the leader.
+--- Makes sweep() check the other shards regularly, and call `callback` once when all agree, unless they did at `handled_stage`.
+---@param callback fun()? Nil ends the watch.
+---@param handled_stage integer The stage whose changes the caller has just run.
 function agreement.watch(callback, handled_stage)
-    local was_watching = on_stage_change ~= nil
-    local is_confirmed = was_watching and confirmation.hash == own_file.hash
-    local needs_check = callback ~= nil and not is_confirmed
-    on_stage_change = callback
-    reported_stage = handled_stage
-
-    -- With sharding, the space is always needed. A new shard has no changes that wait, so it needs no check itself. But the leaders
-    -- of other shards can be waiting to read the hashes of its nodes.
-    if needs_check or buckets.is_on() then
-        local space = box.schema.space.create(HASH_SPACE, {temporary = true, if_not_exists = true})
-        space:create_index('id', {if_not_exists = true})
-    end
-    if needs_check then
+    if callback ~= nil and not is_watching then
         agreement.condition:signal()
     end
+    is_watching = callback ~= nil
+    on_agreement = handled_stage < agreement.ALL_AGREE and callback or nil
 end
 
--- True if every other node has published this hash. An error, such as for a missing row, counts as false. Yields.
-local function all_nodes_have(hash)
-    return survey.holds_everywhere(function(connection)
-        local row = connection.space[HASH_SPACE]:get(HASH_ROW_ID)
-        return row[2] == hash
-    end)
+-- True if a majority of each other shard has this variant. Yields.
+local function do_all_shards_have(variant)
+    local function has_variant(connection)
+        local list = connection.space._schema:get(storage.LIST_KEY)[2]
+        return storage.find_current(list).variant == variant
+    end
+    for _, shard in pairs(survey.ask(has_variant, {fetch_schema = false})) do
+        if not shard.has_majority then
+            return false
+        end
+    end
+    return true
 end
 
--- Checks the hashes of all nodes, and calls on_stage_change() if a later stage has begun. Always returns false, so the sweeper pauses.
+-- Always returns false, so the sweeper pauses.
 function agreement.sweep()
-    if on_stage_change == nil or not leadership.may_write() then
+    if not is_watching or not leadership.may_write() then
         confirmation = {}
-        reported_stage = agreement.AT_ONCE
         return false
     end
 
-    local hash = own_file.hash
-    local asked_at = fiber.clock()
-    if all_nodes_have(hash) then
-        confirmation = {hash = hash, at = asked_at}
-    else
-        confirmation = {}
-    end
+    local check = {variant = active.variant, at = fiber.clock()}
+    confirmation = do_all_shards_have(check.variant) and check or {}
 
-    -- The watch can have ended while the nodes were asked.
-    if agreement.stage() > reported_stage and on_stage_change ~= nil then
-        reported_stage = agreement.stage()
-        on_stage_change()
+    local callback = on_agreement
+    if callback ~= nil and agreement.stage() == agreement.ALL_AGREE then
+        on_agreement = nil
+        callback()
     end
     return false
 end

@@ -1,5 +1,4 @@
--- Runs the steps that make a stored space match its declaration, on the leader. schema/alterations.lua plans the steps. Each step has
--- a stage, a number that says how far a release must have spread before the step may run (schema/agreement.lua).
+-- Runs the steps that make a stored space match its declaration, on the leader. schema/alterations.lua plans the steps.
 local alterations = require('records.schema.alterations')
 local attempts = require('records.schema.attempts')
 local bound_spaces = require('records.catalog.bound_spaces')
@@ -19,7 +18,7 @@ local function run_step(space, step)
         return nil
     end
     local obstacle = step.find_obstacle and step.find_obstacle()
-    -- The search for an obstacle yields, so a reload of config.yaml can have replaced the declaration.
+    -- The search for an obstacle yields, so a release can have replaced the declaration.
     local is_still_declared = spaces.parsed[space.declared_name] == space.origin
     if obstacle == nil and is_still_declared then
         log.info('Changing %s: %s', space.declared_name, step.text)
@@ -37,9 +36,9 @@ local function build_step_id(step)
     return build_step_name(step) .. (step.number or '')
 end
 
-local function find_runnable_step(space, steps, stage)
+local function find_runnable_step(space, steps, may_run)
     for _, step in ipairs(steps) do
-        local is_due = step.stage <= stage or is_ordered(space, step)
+        local is_due = may_run(step) or is_ordered(space, step)
         if is_due and not step.has_failed and not step.is_deferred then
             return step
         end
@@ -47,9 +46,10 @@ local function find_runnable_step(space, steps, stage)
     return nil
 end
 
--- Tries each step of a declared space up to `stage` once, and appends the failures to the list `found_problems`. Returns the steps
--- that remain: they wait for a later stage, or are marked with `has_failed` or `is_deferred`.
-local function run_alterations(declared, stage, found_problems)
+-- Tries each step of a declared space that may run once, and appends the failures to the list `found_problems`. Returns the steps
+-- that remain: they may not run yet, or are marked with `has_failed` or `is_deferred`.
+---@param may_run fun(step: AlterationStep): boolean?
+local function run_alterations(declared, may_run, found_problems)
     local was_tried = {}
     local was_deferred = {}
     while true do
@@ -62,7 +62,7 @@ local function run_alterations(declared, stage, found_problems)
             step.has_failed = was_tried[build_step_id(step)] and not step.is_deferred
         end
 
-        local step = find_runnable_step(space, steps, stage)
+        local step = find_runnable_step(space, steps, may_run)
         if step == nil then
             return steps
         end

@@ -26,7 +26,8 @@ local write_pause = require('records.storage.write_pause')
 ---@field skips_declared_keys boolean? True in a plan, which tests each declared unique key once, against all changes.
 
 ---@class AlterationStep
----@field stage integer When the step may run: at once, when all nodes agree, or when the gateways agree too (schema/agreement.lua).
+---@field stage integer When the step may run: at once, or when all gateways have the declaration (schema/agreement.lua).
+---@field makes_room boolean? True if the step only allows more. It then runs before the additions, which can need it.
 ---@field text string What the step does, for operators.
 ---@field number integer? The position of the field that the step is about.
 ---@field work 'scan'|'pause'|'rewrite'|'erase'|nil What the step does with each row. With 'pause', writes wait meanwhile.
@@ -38,10 +39,7 @@ local write_pause = require('records.storage.write_pause')
 ---@field is_name boolean? True if the step only records a name.
 ---@field is_drop boolean? True if the step drops the space, which is then created again.
 
-local alterations = {
-    -- The set of the fields that this process has begun to erase, as `space.field`.
-    erased = {},
-}
+local alterations = {}
 
 -- Returns a new list of `name` and then `names`, which can be nil.
 local function prepend_name(name, names)
@@ -62,6 +60,7 @@ local function plan_names(space, subject, add_step)
         if name ~= subject.stored_name and not is_recorded(name) then
             add_step({
                 stage = agreement.AT_ONCE,
+                makes_room = true,
                 number = subject.number,
                 is_name = true,
                 text = 'record the name ' .. name,
@@ -110,11 +109,6 @@ end
 
 local function erase_field(space, field)
     local number = field.number
-    if not field.entry.is_removed then
-        local full_name = ('%s.%s'):format(space.declared_name, find_removed_name(space, number))
-        alterations.erased[full_name] = true
-    end
-
     field_edits.drop_indexes(space, number)
     -- The name is removed first, so that nothing can write the field while its values are erased.
     field_edits.edit_entry(space, number, function(entry)
@@ -203,7 +197,7 @@ end
 
 local function plan_namesake_field_drop(space, field, add_step)
     add_step({
-        stage = agreement.NODES_AGREE,
+        stage = agreement.AT_ONCE,
         number = field.number,
         work = 'scan',
         text = 'drop the empty field ' .. field.name,
@@ -295,7 +289,7 @@ end
 local function plan_namesake_space_drop(space, add_step)
     local name = space.declared_name
     add_step({
-        stage = agreement.NODES_AGREE,
+        stage = agreement.AT_ONCE,
         text = 'drop the empty space ' .. name,
         run = function()
             write_pause.alter(name, function() drop_if_empty(box.space[name]) end)
@@ -312,7 +306,7 @@ local function plan_drop_for_new_key(space, add_step)
         return
     end
     add_step({
-        stage = agreement.NODES_AGREE,
+        stage = agreement.AT_ONCE,
         text = 'drop the empty space, for its new key',
         refuses_older_gateways = true,
         is_drop = true,

@@ -35,6 +35,7 @@ function field_alterations.plan_default(space, field, add_step)
     if stored_default == nil and declared_default ~= nil then
         add_step({
             stage = agreement.AT_ONCE,
+            makes_room = true,
             number = field.number,
             text = 'let rows without a value show the default',
             run = record_default,
@@ -42,6 +43,7 @@ function field_alterations.plan_default(space, field, add_step)
     elseif stored_default ~= declared_default then
         add_step({
             stage = agreement.AT_ONCE,
+            makes_room = true,
             number = field.number,
             work = 'rewrite',
             text = 'store the former default in the rows that show it',
@@ -82,6 +84,7 @@ function field_alterations.plan_nullability(space, field, add_step)
     if is_optional and not field.entry.is_nullable then
         add_step({
             stage = agreement.AT_ONCE,
+            makes_room = true,
             number = field.number,
             text = ('allow rows without %s'):format(field.name),
             run = function()
@@ -91,7 +94,7 @@ function field_alterations.plan_nullability(space, field, add_step)
         })
     elseif not is_optional and field.entry.is_nullable then
         add_step({
-            stage = agreement.NODES_AGREE,
+            stage = agreement.AT_ONCE,
             number = field.number,
             work = 'pause',
             text = 'require a value',
@@ -125,7 +128,7 @@ end
 -- Plans the change to a type that the stored type cannot be converted to. The step can run only if no row has a value.
 function field_alterations.plan_incompatible_type(space, field, add_step)
     add_step({
-        stage = agreement.NODES_AGREE,
+        stage = agreement.AT_ONCE,
         number = field.number,
         work = 'pause',
         text = 'store it as ' .. field.type_name,
@@ -194,7 +197,7 @@ local function plan_conversion(space, field, add_step)
     }
     local second_pass_text = 'convert values written by older gateways to ' .. field.type_name
     if is_first_pass then
-        step.stage = agreement.NODES_AGREE
+        step.stage = agreement.AT_ONCE
         step.text = 'convert its values to ' .. field.type_name
         step.next_text = second_pass_text
     else
@@ -217,7 +220,8 @@ function field_alterations.plan_compatible_type(space, field, add_step)
     end
 
     if common_type ~= field.entry.type then
-        add_step({stage = agreement.AT_ONCE, number = field.number, text = 'store it as ' .. common_type, run = widen_type})
+        local text = 'store it as ' .. common_type
+        add_step({stage = agreement.AT_ONCE, makes_room = true, number = field.number, text = text, run = widen_type})
     end
     plan_conversion(space, field, add_step)
 end

@@ -98,28 +98,6 @@ local function find_collisions(space, field, options)
     return nil
 end
 
--- The keys of config.yaml that lead from a space to the conditions of its rules on its own fields.
-local RULE_KEYS = {'fields', 'read', 'write', 'add', 'update', 'remove', 'and', 'or', 'not'}
-
--- Returns a claim with which a rule in this part of config.yaml compares the field, or nil.
-local function find_claim(given, field_name)
-    if type(given) ~= 'table' then
-        return nil
-    end
-    local condition = given[field_name]
-    if type(condition) == 'table' and type(condition.claim) == 'string' then
-        return condition.claim
-    end
-    for key, part in pairs(given) do
-        local leads_to_rule = type(key) == 'number' or fun.index(key, RULE_KEYS) ~= nil
-        local claim = leads_to_rule and find_claim(part, field_name)
-        if claim then
-            return claim
-        end
-    end
-    return nil
-end
-
 -- Returns texts such as '"xK3" and "Xk3"' for the first strings that the field has in several spellings.
 local function list_spellings(space, field)
     local capacity = math.ceil(1.1 * box.space[space.name]:len()) + 1000
@@ -151,11 +129,11 @@ local function list_spellings(space, field)
     return texts
 end
 
--- Two spellings of a claim are two owners. A node can start with a file that no command has planned, so the leader checks what it can
+-- Two spellings of a claim are two owners. Clients can write them after the plan, so the leader checks what it can
 -- see. src/admin/release/merged-claims.ts also follows relations, and compares spaces and shards.
 ---@return string? obstacle
 function lowercase_alterations.find_merged_claims(space, field)
-    local claim = find_claim(space.entry, field.name)
+    local claim = field.compared_claim
     -- An interrupted conversion leaves two spellings of one owner.
     local ignores_case = field.entry.lowercase ~= nil or field.entry.compared_by ~= nil
     if claim == nil or ignores_case then
@@ -183,7 +161,7 @@ local SECOND_PASS_TEXT = 'convert values written by older gateways to lower case
 
 local function plan_first_pass(space, field, add_step)
     add_step({
-        stage = agreement.NODES_AGREE,
+        stage = agreement.AT_ONCE,
         number = field.number,
         work = 'rewrite',
         text = 'convert its values to lower case',
@@ -227,7 +205,7 @@ function lowercase_alterations.plan(space, field, add_step)
     if not field.is_lowercase then
         if progress ~= nil then
             add_step({
-                stage = agreement.NODES_AGREE,
+                stage = agreement.AT_ONCE,
                 number = field.number,
                 text = ('allow upper case in %s'):format(field.name),
                 run = function() record_progress(space, field, nil) end,

@@ -1,5 +1,6 @@
 -- Creates the spaces, indexes, functions and initial rows, on the leader. Each step is idempotent: several nodes can
 -- start at once, a leader can fail between two steps, and a later version can add an index.
+local activation = require('records.schema.activation')
 local agreement = require('records.schema.agreement')
 local alter = require('records.schema.alteration_runs')
 local attempts = require('records.schema.attempts')
@@ -19,18 +20,20 @@ local members = require('replicaset.members')
 local migrations = require('records.schema.migrations')
 local orders = require('records.rebuild.orders')
 local outcomes = require('records.storage.outcomes')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local public_role = require('records.schema.public_role')
 local readiness = require('replicaset.readiness')
 local rebuild = require('records.rebuild.rebuild')
+local recorded_spaces = require('records.changes.recorded_spaces')
 local recorder = require('records.changes.recorder')
 local retired = require('records.releases.retired')
 local shard = require('records.sharding.shard')
 local space_drops = require('records.schema.space_drops')
 local space_schema = require('records.schema.space_schema')
 local spaces = require('records.catalog.spaces')
+local storage = require('records.releases.storage')
 local stored = require('records.releases.stored')
 local synchronous_schema = require('replicaset.health.synchronous_schema')
 local task_storage = require('records.tasks.storage')
@@ -108,7 +111,7 @@ local function report(found)
     logged = texts
 end
 
--- The schema version in the database; nil until the first leader has stored it.
+-- The schema version in the database; nil until the first leader has created the spaces.
 function schema.stored_version()
     local row = box.space._schema:get('employees_version')
     return row and row[2]
@@ -136,7 +139,6 @@ end
 
 -- Runs pending migrations. A version is stored only when a majority has all of its changes.
 local function migrate()
-    store_version(migrations.first_version)
     for _, migration in ipairs(migrations.all) do
         if schema.stored_version() < migration.version then
             log.info('Migration %s begins', migration.name)
@@ -199,7 +201,7 @@ local function changes_meanings()
 end
 
 -- Iterates over a list of own_spaces(), with a pause before each space: a new leader checks them all while clients wait for it, and
--- each takes up to a millisecond. Ends early if a reload of config.yaml has replaced the declaration.
+-- each takes up to a millisecond. Ends early if a release has replaced the declaration.
 local function each_with_pause(own)
     local position = 0
     return function()
@@ -223,9 +225,9 @@ local function add_to(declared, found)
             return false
         end
     end
-    -- A file with which the space cannot be served leaves it alone.
+    -- A declaration with which the space cannot be served leaves it alone.
     if #comparisons.conflicts(space) == 0 then
-        alter(declared, agreement.AT_ONCE, {})
+        alter(declared, function(step) return step.makes_room end, {})
         space_schema.ensure(bind(declared), found)
     end
     return true
@@ -241,19 +243,16 @@ local function restrict(own, found, unfinished)
         -- A step can resolve a conflict of a type or of the key. If it cannot, that conflict is reported already.
         local is_fit = is_served or #comparisons.conflicts(space, true) == 0 or comparisons.has_other_key(space)
         -- A former index must serve until a rebuild has made its successor.
-        local last_stage = orders.list()[space.name] and math.min(stage, agreement.NODES_AGREE) or stage
+        local last_stage = orders.list()[space.name] and agreement.AT_ONCE or stage
         local remaining_steps = {}
         if is_fit then
             local reported = is_served and found or {}
-            remaining_steps = alter(declared, last_stage, reported) or {}
+            remaining_steps = alter(declared, function(step) return step.stage <= last_stage end, reported)
         end
         for _, step in ipairs(remaining_steps) do
             local text = ('%s: %s'):format(declared.name, step.text)
             table.insert(left, {stage = step.stage, text = text, has_failed = step.has_failed})
             unfinished[declared.name] = true
-            if step.checks_format and step.stage > stage and not step.is_deferred then
-                orders.expect_more(space.name)
-            end
         end
     end
     return left, stage, binding.schema_version() ~= version
@@ -280,8 +279,8 @@ local function settle(checked, unfinished, era)
 end
 
 -- Returns true if all spaces have what they can get now; and true if a step has restricted or removed something.
-local function ensure_spaces(on_served, found, ensure_again)
-    local parsed, term = spaces.parsed, leadership.term()
+local function ensure_spaces(found, ensure_again)
+    local parsed, hash, term = spaces.parsed, active.hash, leadership.term()
     local own, era, is_complete = own_spaces(), describe_era(), true
     -- {parsed space -> bound space after its additions}, and the set of the names of the spaces with work that remains.
     local extended, unfinished = {}, {}
@@ -297,13 +296,9 @@ local function ensure_spaces(on_served, found, ensure_again)
     if parsed ~= spaces.parsed then
         return false, false
     end
-    -- After the initial rows: otherwise a waiting client could write first, and take their ids.
-    on_served()
+    -- Requests are served from now on. Not before the initial rows: a waiting client could write first, and take their ids.
+    store_version(migrations.first_version)
     local left, stage, has_changed = restrict(own, found, unfinished)
-    -- Not earlier: a single node that has started with an outdated file must not bring back its rules.
-    if stage >= agreement.NODES_AGREE and parsed == spaces.parsed then
-        retired.reinstate(own_file)
-    end
     local checked = {}
     for declared in each_with_pause(own) do
         local space = bind(declared)
@@ -324,7 +319,10 @@ local function ensure_spaces(on_served, found, ensure_again)
         table.insert(left, {stage = agreement.AT_ONCE, text = name .. ': rebuild the space'})
         is_complete = false
     end
-    local is_released = is_complete and stage == agreement.ALL_AGREE and not has_changed
+    local function is_still_current()
+        return parsed == spaces.parsed and stored.is_followed()
+    end
+    local is_released = is_complete and stage == agreement.ALL_AGREE and not has_changed and is_still_current()
     local removals = space_drops.find_pending()
     if is_released and #stored.list() > 1 then
         retired.add_others({})
@@ -332,13 +330,13 @@ local function ensure_spaces(on_served, found, ensure_again)
     -- An earlier declaration can be the only record that a removed space belongs to another program.
     if is_released and #stored.list() > 1 and not changes_meanings() and #removals.obstacles == 0 then
         local changed_spaces = spaces.find_changing()
-        stored.remove_others()
+        storage.remove_others(hash)
         enums.check_again(changed_spaces)
         conditional_duplicates.check_again(changed_spaces)
     end
     word_schema.ensure(found)
     local function is_agreed()
-        return is_released and #stored.list() == 1 and parsed == spaces.parsed and term == leadership.term()
+        return is_released and #stored.list() == 1 and is_still_current() and term == leadership.term()
     end
     for _, step in ipairs(drop_spaces(removals, found, is_agreed)) do
         table.insert(left, step)
@@ -346,10 +344,7 @@ local function ensure_spaces(on_served, found, ensure_again)
     enums.check_rows(spaces.declared(), found)
     conditional_duplicates.check_rows(spaces.declared(), found)
     remaining = left
-    -- If no step waits, the next pass has work only when the earlier declarations can be removed.
-    local has_earlier_work = #left > 0 or retired.has(own_file)
-    local handled_stage = has_earlier_work and stage or math.max(stage, agreement.NODES_AGREE)
-    agreement.watch(schema.is_changing() and ensure_again or nil, handled_stage)
+    agreement.watch(schema.is_changing() and ensure_again or nil, stage)
     return is_complete and not has_changed, has_changed
 end
 
@@ -361,9 +356,11 @@ local function give_requests_head_start()
     head_start_term = leadership.term()
 end
 
--- Brings the schema up to date, on a writable leader. Raises Tarantool's errors. Returns false while a space has a
--- problem; the other spaces are still served. Returns nil while a new shard waits for the others, with its grants pending.
+-- Brings the schema up to date, on a writable leader. Raises Tarantool's errors. Returns false while a space has a problem, or while
+-- the leader waits for a declaration or for the other shards. The other spaces are still served.
 function schema.ensure(function_names, ensure_again)
+    activation.follow()
+    recorded_spaces.update()
     if readiness.problem() then
         -- Enough for reads.
         ensure_functions(function_names)
@@ -371,11 +368,15 @@ function schema.ensure(function_names, ensure_again)
         return false
     end
     wait_for_first_joins()
+    -- A gateway needs these to install the first declaration.
+    ensure_functions(function_names)
+    if not stored.is_followed() then
+        return false
+    end
     upgrades.run()
     if not shard.join() and not buckets.is_undivided() then
         -- The status says what this shard waits for.
-        ensure_functions({'replicaset.status'})
-        return nil
+        return false
     end
     public_role.revoke_public_privileges(spaces.parsed)
     recorder.ensure()
@@ -386,17 +387,18 @@ function schema.ensure(function_names, ensure_again)
     if schema.is_changing() or #spaces.problems() > 0 or next(spaces.differences()) ~= nil then
         spaces.recheck()
     end
-    -- A reload can replace the declaration meanwhile.
+    -- A release can replace the declaration meanwhile.
     local parsed, found = spaces.parsed, {}
-    stored.add_own()
+    retired.reinstate(active)
     verified_fields.refresh()
     -- Before the steps: an owner can create a space between them.
     local has_differences = next(spaces.differences()) ~= nil
-    local is_complete, has_changed = ensure_spaces(function() ensure_functions(function_names) end, found, ensure_again)
-    -- A reload ends the pass before it has checked all rows. The known problems then stay until the next pass.
-    if parsed == spaces.parsed then
-        report(found)
+    local is_complete, has_changed = ensure_spaces(found, ensure_again)
+    -- A release ends the pass before it has checked all rows. The known problems then stay until the next pass.
+    if parsed ~= spaces.parsed then
+        return false
     end
+    report(found)
     migrate()
     if has_changed then
         -- A step can make room for others.
@@ -411,7 +413,7 @@ end
 
 -- True if ensure() has gone through the current declaration, with or without problems.
 function schema.is_ensured()
-    return ensured == spaces.parsed
+    return ensured == spaces.parsed and stored.is_followed()
 end
 
 --- True if a pass of this term has found nothing to do for a bound space.
@@ -427,12 +429,12 @@ end
 
 -- True from the first step of a release to the last.
 function schema.is_changing()
-    return #stored.list() > 1 or #remaining > 0 or retired.has(own_file)
+    return #stored.list() > 1 or #remaining > 0
 end
 
 -- True while another shard can have other positions or values. A gateway with another declaration alone does not matter for that.
 function schema.can_differ()
-    return #remaining > 0 or (#stored.list() > 1 and agreement.stage() == agreement.AT_ONCE)
+    return #remaining > 0 or (#stored.list() > 1 and not agreement.do_shards_agree())
 end
 
 return schema

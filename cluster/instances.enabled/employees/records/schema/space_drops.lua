@@ -1,5 +1,5 @@
--- Drops the spaces that config.yaml lists under `removed_spaces`, on the leader, as the last step of a release. The earlier declarations
--- are gone by then, so the spaces are neither served nor recorded, and have no word indexes.
+-- Drops the spaces that the declaration lists under `removed_spaces`, on the leader, as the last step of a release. The earlier
+-- declarations are gone by then, so the spaces are neither served nor recorded, and have no word indexes.
 --
 -- The copies of the rows are erased first. Then one transaction drops the space with its sequence and its marks. So no progress is
 -- stored: as long as the space exists, the next leader begins again, and a later space with the same name meets no unfinished erasure.
@@ -9,22 +9,20 @@ local buckets = require('records.catalog.buckets')
 local ids = require('records.write.ids')
 local leadership = require('replicaset.leadership')
 local log = require('log')
-local own_file = require('records.releases.own_file')
+local active = require('records.releases.active')
 local ownership = require('records.catalog.ownership')
 local recorded_spaces = require('records.changes.recorded_spaces')
 local removed_spaces = require('records.catalog.removed_spaces')
 local space_copies = require('records.schema.space_copies')
 local space_schema = require('records.schema.space_schema')
+local spaces = require('records.catalog.spaces')
 
-local space_drops = {
-    -- The set of the spaces that this process has dropped, by their names in `removed_spaces`.
-    dropped = {},
-}
+local space_drops = {}
 
---- Returns what the config.yaml of this node has left to drop.
+--- Returns what the declaration of this node has left to drop.
 ---@return Removals
 function space_drops.find_pending()
-    return removed_spaces.match(own_file.removed_spaces, own_file.given)
+    return removed_spaces.match(active.removed_spaces, spaces.all)
 end
 
 -- Tarantool also revokes the privileges on the space, and frees its rows in the background.
@@ -54,10 +52,9 @@ local function drop(space, is_agreed)
     space_copies.erase(space)
     ids.forget_buckets(space)
     if not is_agreed() then
-        return 'was not dropped, because config.yaml or the leader has changed'
+        return 'was not dropped, because the declaration or the leader has changed'
     end
     drop_with_marks(space)
-    space_drops.dropped[space.declared_name] = true
 
     -- A late `renamed_from` has replaced an empty space with this name, and left its marks. The entry now matches those marks.
     if box.space[space.declared_name] == nil and ownership.is_claimed(space.declared_name) then
@@ -69,7 +66,7 @@ end
 --- Drops the spaces, and appends the failures to `found_problems`. Returns false if there was a failure. Yields.
 ---@param removals Removals
 ---@param found_problems table[]
----@param is_agreed fun(): boolean False once the file or the term differs from that in which all nodes and gateways agreed.
+---@param is_agreed fun(): boolean False once the declaration or the term differs from that in which all shards and gateways agreed.
 ---@return boolean
 function space_drops.run(removals, found_problems, is_agreed)
     for _, space in ipairs(removals.spaces) do

@@ -106,7 +106,7 @@ local function preparing()
     end
     local is_updating = leadership.may_write() and not (schema.is_ensured() and vshard.has_current_schema())
     return inspect_spaces().first_conflict or inspect_spaces().unprepared or (is_updating and 'updating the schema' or nil)
-        or leadership.may_write() and schema.can_differ() and 'completing a release: every host needs the same config.yaml' or nil
+        or leadership.may_write() and schema.can_differ() and 'completing a release: run `employee-gateway release` again if it was interrupted' or nil
 end
 
 -- Pausing the rebalancer stops neither a plan that is in progress, nor a move by hand.

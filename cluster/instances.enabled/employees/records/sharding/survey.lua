@@ -2,7 +2,6 @@
 -- may read every space.
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
-local members = require('replicaset.members')
 local net_box = require('net.box')
 local vshard = require('records.catalog.vshard')
 
@@ -51,16 +50,6 @@ function survey.ask(read, options)
         connection:close()
     end
     return by_shard
-end
-
--- True if `test(connection)` is true for every other node of every shard. A node that fails or does not reply counts as false.
-function survey.holds_everywhere(test)
-    for _, shard in pairs(survey.ask(test, {peers = members.peers(), fetch_schema = false})) do
-        if #shard.results < shard.size then
-            return false
-        end
-    end
-    return true
 end
 
 return survey

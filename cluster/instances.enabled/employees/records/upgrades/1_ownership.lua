@@ -1,7 +1,6 @@
 -- Releases up to 0.3.0 neither claim their spaces (catalog/ownership.lua) nor record the sequence of each (write/ids.lua). They leave
 -- only a sequence that is named after the singular of the space, and a mark for its initial rows.
 local ids = require('records.write.ids')
-local names = require('records.declaration.names')
 local ownership = require('records.catalog.ownership')
 local spaces = require('records.catalog.spaces')
 
@@ -12,6 +11,16 @@ local upgrade = {name = 'claim the spaces and their sequences'}
 ---@field singular string
 ---@field existing boolean? As declared.
 ---@field has_serial_ids boolean? Nil for a space that is not declared.
+
+-- By the rules of those releases: movies -> movy.
+local function guess_singular(name)
+    if name:match('[^aeiou]ies$') then
+        return name:sub(1, -4) .. 'y'
+    elseif name:match('sses$') or name:match('xes$') or name:match('[cs]hes$') then
+        return name:sub(1, -3)
+    end
+    return (name:gsub('s$', ''))
+end
 
 local function has_mark(name, suffix)
     return box.space._schema:get(name .. suffix) ~= nil
@@ -31,7 +40,7 @@ end
 ---@param space StoredSpace
 ---@return string?
 local function find_sequence(space)
-    return ownership.sequence_of(space) or ownership.sequence_of({singular = names.naive_singular(space.name)})
+    return ownership.sequence_of(space) or ownership.sequence_of({singular = guess_singular(space.name)})
 end
 
 ---@param space StoredSpace
@@ -45,7 +54,7 @@ local function has_marks(space)
     return has_mark(space.name, '_sequence') or has_mark(space.name, '_sample')
 end
 
---- Returns the unclaimed spaces of this project that config.yaml declares, under their stored names.
+--- Returns the unclaimed spaces of this project that are declared, under their stored names.
 ---@return StoredSpace[]
 local function list_declared(parsed)
     local found = {}
@@ -65,7 +74,7 @@ local function list_hidden(parsed)
     local found = {}
     local is_recorded = list_recorded_sequences()
     for _, row in box.space._space:pairs(box.schema.SYSTEM_ID_MAX, {iterator = 'GT'}) do
-        local space = {name = row.name, singular = names.naive_singular(row.name)}
+        local space = {name = row.name, singular = guess_singular(row.name)}
         local sequence = find_sequence(space)
         local has_own_sequence = sequence ~= nil and not is_recorded[sequence]
         local is_hidden = parsed[row.name] == nil and not ownership.is_internal(row.name)

@@ -9,7 +9,6 @@
 local leadership = require('replicaset.leadership')
 local log = require('log')
 local ownership = require('records.catalog.ownership')
-local refusals = require('records.releases.refusals')
 
 local upgrades = {}
 
@@ -30,8 +29,6 @@ local ALL = {
 
 -- Of a row in `_schema`: {KEY, the number of the last complete upgrade}.
 local KEY = 'records_upgrades'
-
-local is_readable = false
 
 local function read_number()
     local row = box.space._schema:get(KEY)
@@ -59,19 +56,18 @@ local function needs_urgent_upgrade()
     return false
 end
 
-local function can_read_data()
-    is_readable = is_readable or not has_data() or not needs_urgent_upgrade()
-    return is_readable
+--- False while this node would misread the rows with its declaration.
+function upgrades.can_read_data()
+    return not has_data() or not needs_urgent_upgrade()
 end
 
---- Makes this node refuse requests for rows while it would misread them. Must be called before the node writes. Idempotent.
+--- Must be called before the node writes. Idempotent.
 function upgrades.start()
     for _, upgrade in ipairs(ALL) do
         if upgrade.start ~= nil then
             upgrade.start()
         end
     end
-    refusals.wait_until(can_read_data)
 end
 
 --- Runs the upgrades that the data lacks, on the leader. Yields, and raises Tarantool's errors.

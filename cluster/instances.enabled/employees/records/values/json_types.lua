@@ -129,7 +129,6 @@ local function json_type(example, has_shape)
         return has_shape(value) and is_json(value, 0)
     end
     return {
-        scalars = {'JSON'},
         operators = {},
         parse = function(text)
             local done, value = pcall(decode, text)

@@ -148,7 +148,6 @@ local function compare_native_times(a, b)
 end
 
 times.datetime = {
-    scalars = {'DateTime'},
     is_unhashable = true,
     operators = ORDERED,
     parse = parse_native_time,
@@ -228,7 +227,6 @@ times.datetime.as_text = setmetatable({
 }, {__index = times.datetime})
 
 times.date = {
-    scalars = {'Date'},
     stored_as = 'string',
     operators = ORDERED,
     parse = function(value)

@@ -1,6 +1,5 @@
 -- The field types, by their names in Tarantool. A new one is an entry here, and one in src/records/values/field-types.ts for the gateway.
 --
---   scalars             its names in GraphQL, which no space can have
 --   operators           the set of its groups of filter operators (read/conditions.lua)
 --   parse(value)        converts a value from the gateway or config.yaml; nil if it has another type
 --   has(value)          true if a stored value has the type
@@ -18,19 +17,17 @@
 --   sum(value, amount)  a stored value plus an amount from the gateway, for parse(); nil if the type cannot have it exactly
 --   lacks(value)        why parse() has no result for a value that a newer Tarantool has, or nil
 --   nearest(value)      for such a value of an ordered type: the nearest one of this Tarantool, and true if that is smaller
---   is_declarable(value)  false if config.yaml cannot have this value
---   limits              if fields can declare min and max: {min, max: the defaults; check(limit): a problem or nil; convert(min, max)}
+--   has_limits          fields can declare min and max
 --   verbatim            its variant for keys and existing spaces, which stores and compares values as they are given
 --   untrimmed           its variant for `trim: false`
 --   as_text             its variant for a database that was created by a Tarantool without the type
 --   stored_as           its type in Tarantool, if that has another name
 --   is_unordered        Tarantool has no index for it
 --   number_kind         'integer', 'float' or 'decimal', if the values are numbers
---   is_shardable        a sharding key can have the type. A bucket is the hash of a text, so equal values must have one text
 --   has_one_encoding    equal values have equal bytes
 --   is_unhashable       a hash index misses equal values, because it also hashes their scale or time zone
 --   lowest              an index rejects keys below it
---   alias, example      for messages: its name in other programs, and a value
+--   example             a value, for messages
 --   unavailable         why this Tarantool lacks the type
 --
 -- The gateway sends integers beyond 2^53 as text. Lua has integers beyond 10^14 as cdata, which is exact.
@@ -47,7 +44,6 @@ local uuid = require('uuid')
 
 local types = {}
 
-local MAX_INT, MAX_SAFE = 2 ^ 31 - 1, 2 ^ 53 - 1
 -- Of a decimal before Tarantool 3.5. Longer ones are read and compared, but not written: an older node could not replicate them.
 local MAX_DIGITS = 38
 local UNORDERED = {equality = true, list = true}
@@ -69,20 +65,6 @@ local function is_integer(value)
     return type(value) == 'number' and value % 1 == 0 or is_wide_integer(value)
 end
 
--- True if YAML has not rounded this number. The same as isExactNumber() in src/records/values/exact-number.ts.
-local function is_exact(value)
-    local number = type(value) ~= 'string' and tonumber(value) or math.huge
-    return math.abs(number) <= MAX_SAFE and (number == math.floor(number) or tonumber(('%.15g'):format(number)) == number)
-end
-
-local function check_whole(limit)
-    return limit ~= math.floor(limit) and 'must be whole numbers' or nil
-end
-
-local function check_natural(limit)
-    return (limit < 0 or check_whole(limit)) and 'must be whole numbers from 0 on' or nil
-end
-
 local function length_rule(min, max)
     return ('must be %d%s characters long'):format(min, max == nil and ' or more' or max == min and '' or (' to %d'):format(max))
 end
@@ -100,8 +82,6 @@ local function check_text(field, given, text)
 end
 
 types.string = {
-    scalars = {'String'},
-    is_shardable = true,
     has_one_encoding = true,
     operators = {equality = true, list = true, range = true, text = true},
     parse = function(value) return is_text(value) and value or nil end,
@@ -121,8 +101,7 @@ types.string = {
         table.insert(forms, ' ' .. normal)
         return forms
     end,
-    limits = {min = 1, max = 200, check = check_natural},
-    alias = 'text',
+    has_limits = true,
     example = 'a text in quotes',
 }
 
@@ -159,11 +138,6 @@ local function integer_key(value)
     return type(value) == 'cdata' and tostring(value):match('^-?%d+') or ('%.17g'):format(value)
 end
 
--- The gateway rounds integers beyond 2^53 in YAML, so such a limit stands for the whole range of the type.
-local function integer_limits(min, max)
-    return min and min >= -MAX_SAFE and min or nil, max and max <= MAX_SAFE and max or nil
-end
-
 local MIN_INT64, MAX_INT64 = decimal.new('-9223372036854775808'), decimal.new('9223372036854775807')
 
 -- In decimals, because integers of 64 bits wrap around. parse() rejects what they cannot have.
@@ -181,9 +155,7 @@ local function is_less_integer(a, b)
 end
 
 types.unsigned = {
-    scalars = {'Int', 'BigInt', 'ID'},
     number_kind = 'integer',
-    is_shardable = true,
     has_one_encoding = true,
     operators = ORDERED,
     parse = function(value)
@@ -193,30 +165,25 @@ types.unsigned = {
     has = function(value) return is_integer(value) and value >= 0 end,
     less = is_less_integer,
     key = integer_key,
-    is_declarable = is_exact,
     sum = sum_of_integers,
-    limits = {min = 0, max = MAX_INT, check = check_natural, convert = integer_limits},
+    has_limits = true,
     lowest = 0,
 }
 
 types.integer = {
-    scalars = {'Int', 'BigInt'},
     number_kind = 'integer',
-    is_shardable = true,
     has_one_encoding = true,
     operators = ORDERED,
     parse = parse_integer,
     has = is_integer,
     less = is_less_integer,
     key = integer_key,
-    is_declarable = is_exact,
     -- Tarantool's type goes further than the gateway's.
     sum = function(value, amount)
         local sum = sum_of_integers(value, amount)
         return sum ~= nil and decimal.new(sum) <= MAX_INT64 and sum or nil
     end,
-    limits = {min = -MAX_INT - 1, max = MAX_INT, check = check_whole, convert = integer_limits},
-    alias = 'int',
+    has_limits = true,
 }
 
 -- LuaJIT compares as integers if one value is cdata. A field of the type `number` can also hold decimals.
@@ -225,9 +192,7 @@ local function to_double(value)
 end
 
 types.number = {
-    scalars = {'Float'},
     number_kind = 'float',
-    is_shardable = true,
     operators = ORDERED,
     -- On Tarantool 2.6, a NaN that another program has stored breaks an index of the type `double`.
     -- Returns cdata: Tarantool 2.6 encodes whole Lua numbers as integers, which a double field rejects, and 1e20 overflows.
@@ -243,7 +208,7 @@ types.number = {
     end,
     key = tonumber,
     sum = function(value, amount) return to_double(value) + tonumber(amount) end,
-    limits = {},
+    has_limits = true,
 }
 
 -- Whole numbers stay integers, as other programs expect them.
@@ -256,17 +221,15 @@ types.number.verbatim = setmetatable({
     end,
 }, {__index = types.number})
 
-types.double = setmetatable({alias = 'float', verbatim = false, is_shardable = false}, {__index = types.number})
+types.double = setmetatable({verbatim = false}, {__index = types.number})
 
 types.boolean = {
-    scalars = {'Boolean'},
     has_one_encoding = true,
     operators = UNORDERED,
     parse = function(value) if type(value) == 'boolean' then return value end end,
     has = function(value) return type(value) == 'boolean' end,
     less = function(a, b) return not a and b end,
     key = tostring,
-    alias = 'bool',
 }
 
 local UUID = ffi.typeof('struct tt_uuid')
@@ -276,8 +239,6 @@ local function is_less_printed(a, b)
 end
 
 types.uuid = {
-    scalars = {'UUID'},
-    is_shardable = true,
     has_one_encoding = true,
     operators = UNORDERED,
     parse = function(value) return type(value) == 'string' and uuid.fromstr(value) or nil end,
@@ -341,7 +302,6 @@ local function nearest_decimal(value)
 end
 
 types.decimal = {
-    scalars = {'Decimal'},
     number_kind = 'decimal',
     is_unhashable = true,
     operators = ORDERED,
@@ -363,19 +323,11 @@ types.decimal = {
     -- Adding zero turns -0 into 0, and 1E+2 into 100.
     key = function(value) return decimal_texts.format(decimal.trim(value + 0)) end,
     text = decimal_texts.format,
-    is_declarable = function(value)
-        local parsed = parse_decimal(value)
-        return parsed ~= nil and decimal.precision(parsed) <= MAX_DIGITS and (type(value) == 'string' or is_exact(value))
-    end,
-    limits = {
-        check = function(limit) return not is_exact(limit) and 'must have up to 15 digits' or nil end,
-        convert = function(min, max) return parse_decimal(min), parse_decimal(max) end,
-    },
+    has_limits = true,
     example = '12.50',
 }
 
 types.varbinary = {
-    scalars = {'Base64'},
     operators = UNORDERED,
     parse = binary.from_base64,
     has = binary.is,
@@ -383,7 +335,7 @@ types.varbinary = {
     key = binary.to_base64,
     text = binary.to_base64,
     check = byte_limits.check,
-    limits = {check = check_natural},
+    has_limits = true,
     example = 'aGk=',
 }
 

@@ -62,19 +62,8 @@ function values.lack(field, value)
     return field.type.lacks and field.type.lacks(value)
 end
 
--- Like check(), for a value in config.yaml.
-function values.check_declared(field, value)
-    if value == nil and field.is_key and not field.is_serial then
-        return 'must not be null', nil
-    elseif value ~= nil and field.type.is_declarable ~= nil and not field.type.is_declarable(value) then
-        return type_problem(field), nil
-    end
-    return values.check(field, value)
-end
-
 -- Returns the row to store, and the problems of its values by field number; nil for a valid row.
-function values.parse_row(fields, given, check)
-    check = check or values.check
+function values.parse_row(fields, given)
     local row, problems = table.new(#fields, 0), nil
     for number = 1, #fields do
         local field = fields[number]
@@ -84,7 +73,7 @@ function values.parse_row(fields, given, check)
         elseif stamps.is_now(field, given[number]) then
             stored = given[number]
         elseif not field.has_default or given[number] ~= nil then
-            problem, stored = check(field, given[number])
+            problem, stored = values.check(field, given[number])
         end
         if problem ~= nil then
             problems = problems or {}

@@ -3,29 +3,41 @@ import { isDeepStrictEqual } from 'node:util';
 import { mergeRepeatedWarnings } from '../base/repeated-warnings.js';
 import { isObject } from '../base/json.js';
 import { type ClusterDefinition, parseConfig, readConfigText } from '../config/cluster-config.js';
+import { compileConfig } from '../config/compiled-config.js';
 import { OperatorError } from '../base/errors.js';
 import { formatQuantity } from '../base/quantities.js';
 import type { ReportProgress } from '../base/terminal.js';
 import { NodeSteps } from '../admin/node-steps.js';
-import { reportPlanProgress, waitForChanges } from '../admin/release/leader-progress.js';
+import { reloadNodes } from '../admin/nodes/reload.js';
+import { readLeaderProgress, reportPlanProgress, waitForChanges } from '../admin/release/leader-progress.js';
 import { locatePlanMessages, planRelease, type ReleasePlan, releaseStages } from '../admin/release/plan.js';
 import { describeExpiry } from '../admin/release/plan-text.js';
-import { Release } from '../admin/release/release.js';
-import { describeRetypedField } from '../admin/release/retyped-fields.js';
+import { Release, storeDeclaration } from '../admin/release/release.js';
+import { listUnconfirmed } from '../admin/release/retyped-fields.js';
+import { upgradeStoredDeclarations } from '../admin/release/upgrade.js';
 import { extendForSpaces } from '../admin/waits.js';
 import { getOperationsFolder } from '../extensions/load.js';
-import { getUsedMemory, listAllNodes, type ObservedShards } from '../shards/observed-shards.js';
+import {
+  findLeaderStatus,
+  getUsedMemory,
+  listReplicaSetViews,
+  type ObservedShards,
+} from '../shards/observed-shards.js';
 import { getAppliedConfigPath, writeAppliedConfig } from './applied-config.js';
 import { createConsoleEvaluator } from './node-console.js';
 import { prefixWithShard, listShardViews } from './shard-reports.js';
 import { printSlowProgress } from './slow-progress.js';
 import { createMessageLocator } from '../config/message-locations.js';
 
-interface NodeReloaderOptions {
+interface LocalReleasesOptions {
   readonly shards: ObservedShards;
   /** The configuration with which the nodes have started. */
   readonly cluster: ClusterDefinition;
+  /** The text of that configuration. */
+  readonly text: string;
   readonly dataDir: string;
+  /** The fields for which the user has confirmed another type in custom code. */
+  readonly confirmedTypes: readonly string[];
   /** Aborted when the process shuts down. */
   readonly signal: AbortSignal;
   /** Prints a warning, or the progress of long work. */
@@ -33,9 +45,7 @@ interface NodeReloaderOptions {
 }
 
 const chooseTimeouts = ({ spaces }: ClusterDefinition) => ({
-  /** A release does not wait for a node that is down: `reloadOutdatedNodes` reloads that node later. */
-  absenceMs: 0,
-  /** The wait until all nodes report the new configuration, which normally takes less than a second. */
+  /** The wait until the leaders see that the gateway has the new configuration, which normally takes two seconds. */
   agreementMs: extendForSpaces(10_000, spaces),
   /** The wait until the followers have the changes of their leader. */
   replicationMs: extendForSpaces(20_000, spaces),
@@ -44,62 +54,92 @@ const chooseTimeouts = ({ spaces }: ClusterDefinition) => ({
 const unfinishedStartWarning =
   'The nodes are still applying config.yaml. Until that is done, a new index is not used, and writes that could break a new unique key or reference wait';
 
-/** Reloads the gateway. The function must call `reloadNodes`, and switch to the new configuration only after that call has resolved. */
-type ReloadGateway = (reloadNodes: () => Promise<void>) => Promise<void>;
+/** Reloads the gateway. The function must call `prepareNodes`, and switch to the new configuration only after that call has resolved. */
+type ReloadGateway = (prepareNodes: () => Promise<void>) => Promise<void>;
 
-/**
- * Applies a saved config.yaml to the running local Tarantool nodes by a release, first to the nodes and then to the gateway. The nodes
- * read the "applied configuration", which is a copy of config.yaml in the data directory. Calls must not overlap.
- */
-export class NodeReloader {
+/** Releases config.yaml to the local Tarantool nodes: at the start, and after each save. Calls must not overlap. */
+export class LocalReleases {
   /** Runs administrative Lua functions on the nodes. */
   readonly #nodes: NodeSteps;
   readonly #dataDir: string;
+  readonly #confirmedTypes: readonly string[];
   readonly #print: (line: string) => void;
   /** Aborted when the nodes first get another configuration than that of their start. */
-  readonly #firstRelease = new AbortController();
-  /** Nodes that have yet to read the applied configuration. */
-  #outdatedNodes = new Set<string>();
-  /** The config.yaml of the start, or of the last successful `apply`. */
-  #appliedCluster: ClusterDefinition;
+  readonly #firstSave = new AbortController();
+  /** The config.yaml of the start, or of the last successful `applySaved`. */
+  #applied: { readonly cluster: ClusterDefinition; readonly text: string };
 
-  constructor({ shards, cluster, dataDir, signal, print }: NodeReloaderOptions) {
+  constructor({ shards, cluster, text, dataDir, confirmedTypes, signal, print }: LocalReleasesOptions) {
     const evaluate = createConsoleEvaluator(dataDir, (node) => getUsedMemory(shards, node));
     this.#nodes = new NodeSteps(shards, { evaluate, signal });
     this.#dataDir = dataDir;
+    this.#confirmedTypes = confirmedTypes;
     this.#print = print;
-    this.#appliedCluster = cluster;
+    this.#applied = { cluster, text };
+  }
+
+  /**
+   * Stores the declaration with which the gateway starts, unless the leaders have it. Does not wait until they have applied it. Rejects
+   * with OperatorError if a release would refuse the file, and then nothing is changed.
+   */
+  async applyAtStart(): Promise<void> {
+    const { cluster, text } = this.#applied;
+    const declaration = await compileConfig(cluster);
+    const { digest, variant } = declaration.summary;
+    const views = listReplicaSetViews(this.#nodes.shards);
+    if (views.every((view) => findLeaderStatus(view)?.declaration?.digest === digest)) return;
+
+    await upgradeStoredDeclarations(this.#nodes, cluster);
+    const leaders = await readLeaderProgress(this.#nodes);
+    const isChanged = leaders.some((leader) => leader.variant !== undefined && leader.variant !== variant);
+    if (isChanged) {
+      const plan = await this.#plan(cluster, text);
+      if (plan.obstacles.length > 0)
+        throw new OperatorError(`${cluster.path} cannot be applied to the stored data`, [
+          ...plan.obstacles,
+          'nothing was changed. Correct the file, or start with the former file to correct the rows',
+        ]);
+      this.#printWarnings(plan, cluster);
+    }
+    await storeDeclaration(this.#nodes, declaration);
   }
 
   /**
    * Applies `cluster`, which was parsed from `text`, to the nodes and the gateway. If the nodes or the gateway
    * refuse the change, restores the previous configuration and rejects with OperatorError.
    */
-  async apply(cluster: ClusterDefinition, text: string, reloadGateway: ReloadGateway): Promise<void> {
-    if (cluster === this.#appliedCluster) {
-      // Only the project's code can have changed, so the nodes need no reload.
+  async applySaved(cluster: ClusterDefinition, text: string, reloadGateway: ReloadGateway): Promise<void> {
+    const previous = this.#applied;
+    if (cluster === previous.cluster) {
+      // Only the project's code can have changed, which the nodes do not need.
       await reloadGateway(async () => {});
       return;
     }
 
-    const previousText = await readConfigText(getAppliedConfigPath(this.#dataDir));
-    checkReloadable(cluster.path, { previousText, text });
+    // The nodes' copy differs from the last applied file after SIGUSR2 has added a node.
+    const textOfNodes = await readConfigText(getAppliedConfigPath(this.#dataDir));
+    checkReloadable(cluster.path, [textOfNodes, text]);
     assertLeaders(this.#nodes.shards);
-    const plan = await this.#plan(cluster, text);
+    const plan = await this.#plan(cluster, text, previous.cluster);
 
+    const timeouts = chooseTimeouts(cluster);
+    const needsReload = differBeyond('roles.records', cluster.path, [previous.text, text]);
+    const giveToNodes = async (configText: string) => {
+      await writeAppliedConfig(this.#dataDir, configText);
+      if (needsReload) await reloadNodes(this.#nodes, timeouts.agreementMs);
+    };
     let needsRestoreOnFailure = false;
-    const release = new Release({
-      nodes: this.#nodes,
-      hash: cluster.declaration.hash,
-      variant: cluster.declaration.variant,
-      plan,
-      beforeReload: async () => {
-        needsRestoreOnFailure = true;
-        this.#firstRelease.abort();
-        await writeAppliedConfig(this.#dataDir, text);
-      },
-      timeouts: chooseTimeouts(cluster),
-    });
+    const beforeStoring = async () => {
+      needsRestoreOnFailure = true;
+      this.#firstSave.abort();
+      await giveToNodes(text);
+    };
+    const restore = async () => {
+      await storeDeclaration(this.#nodes, await compileConfig(previous.cluster));
+      await giveToNodes(textOfNodes);
+    };
+
+    const release = new Release({ nodes: this.#nodes, plan, beforeStoring, timeouts });
     const hasRebuild = plan.steps.some((step) => step.copy_bytes !== undefined);
     const prepareNodes = (onProgress: ReportProgress) =>
       release.begin(hasRebuild ? cancelAtNextSave(onProgress, { path: cluster.path, text }) : onProgress);
@@ -107,22 +147,17 @@ export class NodeReloader {
       await reloadGateway(() => this.#showProgress('Preparing the nodes', prepareNodes));
       await this.#showProgress('Switching the gateway', (onProgress) => release.switchGateways(onProgress));
     } catch (error) {
-      if (needsRestoreOnFailure) await this.#restore(previousText);
+      // The caller reports the original failure, which an error here must not hide.
+      if (needsRestoreOnFailure) await restore().catch(() => {});
       throw error;
     }
-    this.#outdatedNodes = new Set(release.outdatedNodes);
-    this.#appliedCluster = cluster;
-    for (const warning of mergeRepeatedWarnings(listWarnings(plan), cluster.spaces)) this.#print(warning);
-    // A save needs no confirmation: it has written the new types, by which the editor shows the code to adapt.
-    const retypedFields = existsSync(getOperationsFolder(cluster)) ? plan.retypedFields : [];
-    for (const field of retypedFields) this.#print(describeRetypedField(field));
+    this.#applied = { cluster, text };
+    this.#printWarnings(plan, cluster);
 
-    // Some steps can run only after all nodes and gateways have the new configuration.
+    // Some steps can run only after the gateway has the new configuration.
     const hasFinalSteps = plan.steps.some(({ stage }) => stage === releaseStages.allAgree);
     const finish = () => this.#showProgress('Completing', (onProgress) => release.finish(onProgress));
     const waitingSteps = hasFinalSteps ? (await finish()).waiting : [];
-    const downNodes = release.outdatedNodes.filter((name) => !this.#nodes.isReachable(name));
-    for (const name of downNodes) this.#print(`${name} is down: it gets this change when it runs again`);
     for (const step of waitingSteps) this.#print(`Not done yet: ${step}`);
   }
 
@@ -131,7 +166,7 @@ export class NodeReloader {
    * interrupted release. Resolves when that work ends or a release replaces it. Never rejects: other reports tell of failing nodes.
    */
   async showWorkAtStart(): Promise<void> {
-    const nodes = this.#nodes.withSignal(this.#firstRelease.signal);
+    const nodes = this.#nodes.withSignal(this.#firstSave.signal);
     const wait = (onProgress: ReportProgress) => waitForChanges(nodes, onProgress);
     let hasWarned = false;
     const print = (line: string) => {
@@ -142,46 +177,22 @@ export class NodeReloader {
     await printSlowProgress('Preparing the nodes', wait, print).catch(() => {});
   }
 
-  /**
-   * Resolves to a warning for each field or space whose values the nodes erase, because the config.yaml with which they have started lists
-   * it as removed. Rejects with OperatorError.
-   */
-  async describeErasuresAtStart(): Promise<readonly string[]> {
-    const replies = await Promise.all(
-      this.#nodes.shards.all.map((shard) => this.#nodes.runOnLeader(shard, 'release.erasures')),
-    );
-    const fields = replies.flatMap(({ result }) => result);
-    const distinctFields = [...new Set(fields)];
-    return distinctFields.map((field) => `ERASES values: ${field} is listed as removed`);
-  }
-
-  /** Reloads the nodes that missed an `apply` and are reachable now. Each node gets one attempt. Rejects with OperatorError. */
-  async reloadOutdatedNodes(): Promise<void> {
-    for (const name of this.#outdatedNodes) {
-      if (!this.#nodes.isReachable(name)) continue;
-      this.#outdatedNodes.delete(name);
-      await this.#nodes.runWhileReachable(name, 'release.reload');
-    }
-  }
-
-  async #plan(cluster: ClusterDefinition, text: string): Promise<ReleasePlan> {
-    const planning = planRelease(this.#nodes, cluster, { applied: this.#appliedCluster });
+  async #plan(cluster: ClusterDefinition, text: string, applied?: ClusterDefinition): Promise<ReleasePlan> {
+    const planning = planRelease(this.#nodes, cluster, { applied });
     const planOfLeaders = await this.#showProgress('Checking the stored rows', (onProgress) =>
       reportPlanProgress(planning, { nodes: this.#nodes, onProgress }),
     );
-    return locatePlanMessages(planOfLeaders, createMessageLocator(text));
+    const retypedFields = existsSync(getOperationsFolder(cluster)) ? planOfLeaders.retypedFields : [];
+    const obstacles = [...planOfLeaders.obstacles, ...listUnconfirmed(retypedFields, this.#confirmedTypes)];
+    return locatePlanMessages({ ...planOfLeaders, obstacles }, createMessageLocator(text));
   }
 
   #showProgress<T>(label: string, work: (onProgress: ReportProgress) => Promise<T>): Promise<T> {
     return printSlowProgress(label, work, this.#print);
   }
 
-  /** Writes an earlier configuration back, and makes all nodes read it. */
-  async #restore(text: string): Promise<void> {
-    await writeAppliedConfig(this.#dataDir, text);
-    this.#outdatedNodes = new Set(listAllNodes(this.#nodes.shards).map(({ name }) => name));
-    // The caller reports the original failure, which an error here must not hide.
-    await this.reloadOutdatedNodes().catch(() => {});
+  #printWarnings(plan: ReleasePlan, cluster: ClusterDefinition): void {
+    for (const warning of mergeRepeatedWarnings(listWarnings(plan), cluster.spaces)) this.#print(warning);
   }
 }
 
@@ -239,18 +250,24 @@ function assertLeaders(shards: ObservedShards): void {
  * also accept values with which a node cannot restart, or which break the quorum or the login of the gateway.
  * @throws OperatorError if another option has changed
  */
-function checkReloadable(path: string, { previousText, text }: { previousText: string; text: string }): void {
-  const previousOptions = omitRoleSettings(parseConfig(path, previousText).document);
-  const newOptions = omitRoleSettings(parseConfig(path, text).document);
-  if (isDeepStrictEqual(previousOptions, newOptions)) return;
+function checkReloadable(path: string, texts: TwoTexts): void {
+  if (!differBeyond('roles_cfg', path, texts)) return;
   throw new OperatorError(`Options outside of roles_cfg have changed in ${path}`, [
     `stop, and start again; a new node also starts with kill -USR2 ${process.pid}`,
   ]);
 }
 
-/** Returns a copy of parsed YAML without the key `roles_cfg`, also in nested maps. */
-function omitRoleSettings(scope: unknown): unknown {
+type TwoTexts = readonly [string, string];
+
+/** True if two versions of config.yaml differ in more than the values of this key. */
+function differBeyond(key: string, path: string, texts: TwoTexts): boolean {
+  const [first, second] = texts.map((text) => omitKey(parseConfig(path, text).document, key));
+  return !isDeepStrictEqual(first, second);
+}
+
+/** Returns a copy of parsed YAML without a key, also in nested maps. */
+function omitKey(scope: unknown, omitted: string): unknown {
   if (!isObject(scope)) return scope;
-  const otherEntries = Object.entries(scope).filter(([key]) => key !== 'roles_cfg');
-  return Object.fromEntries(otherEntries.map(([key, value]) => [key, omitRoleSettings(value)]));
+  const otherEntries = Object.entries(scope).filter(([key]) => key !== omitted);
+  return Object.fromEntries(otherEntries.map(([key, value]) => [key, omitKey(value, omitted)]));
 }
