@@ -110,23 +110,20 @@ export class Apollo {
     );
   }
 
-  /**
-   * Checks and executes an operation of plain HTTP. `getHttpRequest` is called only if there are plugins. Never fails, unless
-   * the checks have a defect.
-   */
+  /** Like `Pipeline.execute`, within the life cycle. `getHttpRequest` is called only if there are plugins. Never rejects. */
   execute(
     request: OperationRequest,
+    prepared: CheckedApolloRequest['result'],
     context: GatewayContext,
     getHttpRequest: () => HttpRequest,
   ): Promise<HttpResult> {
-    const prepared = this.#pipeline.prepare(request, context);
     const checked = new CheckedApolloRequest(prepared, context, { hasPlugins: this.#hasPlugins });
     return this.#respond(request, checked, getHttpRequest);
   }
 
   /**
-   * Like `execute`, for a WebSocket or an event stream in a project with plugins. Resolves to a subscription or live query
-   * that the plugins have admitted, or else to the only response.
+   * Checks an operation of a WebSocket or an event stream in a project with plugins. Resolves to a subscription or live
+   * query that the plugins have admitted, or else to the only response.
    */
   async admit(
     request: OperationRequest,
@@ -196,7 +193,9 @@ export class Apollo {
     try {
       const { http, body } = this.#hasPlugins
         ? await this.#executeWithPlugins(request, checked, getHttpRequest())
-        : await this.#executeWithoutPlugins(request, checked);
+        : await this.#server.executeOperation(checked.buildApolloRequest(request), {
+            contextValue: { checked },
+          });
       if (body.kind !== 'single') throw new TypeError('A plugin has made a response of several parts');
 
       const result = body.singleResult;
@@ -212,10 +211,6 @@ export class Apollo {
     } catch (thrown) {
       return { ...this.#reportFailure(thrown, checked), isAdmitted: false };
     }
-  }
-
-  #executeWithoutPlugins(request: OperationRequest, checked: CheckedApolloRequest) {
-    return this.#server.executeOperation(checked.buildApolloRequest(request), { contextValue: { checked } });
   }
 
   /** Adds the HTTP request and the context that plugins expect, and rejects if a plugin outlasts the deadline. */

@@ -27,53 +27,56 @@ export interface GraphQLRouteOptions {
   readonly pages: readonly PageName[];
 }
 
-/** Serves a GET or POST of the API in the media type that the client accepts. */
+const notAcceptableMessage = 'Send the header accept: application/json or text/event-stream';
+
+/**
+ * The steps of a GET or POST of the API, in order. The hooks of routes.ts have verified the token and checked the rate
+ * limit, because both must precede reading the body.
+ */
 export function serveGraphQL(
   request: FastifyRequest,
   reply: FastifyReply,
   { api, streams, origins, pages }: GraphQLRouteOptions,
 ): unknown {
+  // 1. Choose the media type. It is set first, so that error responses have it too.
   if (isBrowserVisit(request)) return sendApiNotice(reply, pages);
-
   const mediaType = negotiateMediaType(request.headers.accept);
   if (mediaType === eventStream) return streams.serve(request, reply);
-  if (mediaType === null) {
-    const message = 'Send the header accept: application/json or text/event-stream';
-    throw new HttpRequestError(406, 'BAD_REQUEST', message);
-  }
-
+  if (mediaType === null) throw new HttpRequestError(406, 'BAD_REQUEST', notAcceptableMessage);
   if (request.method === 'GET') {
     // Unlike a POST of JSON, a GET from another origin needs no CORS preflight. So its origin must be checked here.
     if (origins.refuses(request.headers)) throw origins.reportRefusal(request.headers);
     void reply.header('cache-control', 'no-store');
   }
-
-  // The content type is set first, so that error responses have it too.
   void reply.header('content-type', mediaType);
-  return executeRequest(request, reply, api).then<string | Buffer>((response) => {
-    setStatusAndHeaders(reply, response, mediaType);
-    const result = addWarning(response.result, request.identity);
-    const hasSchema = result.data?.['__schema'] !== undefined;
-    return hasSchema ? serializeIntrospection(result).then(allowCompression) : serializeResult(result);
-  });
-}
 
-/** Executes the operation in a request, and cancels it if the client disconnects. */
-function executeRequest(request: FastifyRequest, reply: FastifyReply, api: ServedApi): Promise<HttpResult> {
+  // 2. Read the operation, and create its context: the deadline, and the `Store`, through which the caller reaches rows.
+  const { pipeline, apollo } = api.current;
   const operation = parseOperationRequest(request);
   const signal = new ClientAbortSignal();
-  const { pipeline, apollo } = api.current;
   const context = pipeline.createContext(buildOperationSource(request, 'http', signal));
-
   reply.raw.once('close', () => {
     if (!reply.raw.writableFinished) signal.abort();
     ensureTrackerEnded(context.tracker, reply.statusCode);
   });
 
-  // Apollo Server is absent if the gateway is configured to execute operations directly.
-  if (apollo !== null) return apollo.execute(operation, context, () => toApolloHttpRequest(request));
+  // 3. Parse, validate and plan the document, and check its limits, cost and permissions.
   const prepared = pipeline.prepare(operation, context);
-  return pipeline.execute(prepared, context);
+
+  // 4. Run the resolvers. A mutation calls `Store.write`, and `Router.write` sends it to `serve` of write/write.lua.
+  const execution =
+    apollo === null
+      ? pipeline.execute(prepared, context)
+      : apollo.execute(operation, prepared, context, () => toApolloHttpRequest(request));
+
+  // 5. Respond.
+  return execution.then<string | Buffer>((response) => {
+    setStatusAndHeaders(reply, response, mediaType);
+    const result = addWarning(response.result, request.identity);
+    const { errors, data, extensions } = result;
+    if (data?.['__schema'] !== undefined) return serializeIntrospection(result).then(allowCompression);
+    return `${JSON.stringify({ errors, data, extensions })}\n`;
+  });
 }
 
 function setStatusAndHeaders(
@@ -92,10 +95,6 @@ function setStatusAndHeaders(
     // An Apollo plugin can allow shared caches, which must not give the response to other users.
     if (name === 'cache-control') addVary(reply, 'authorization');
   }
-}
-
-function serializeResult({ errors, data, extensions }: HttpResult['result']): string {
-  return `${JSON.stringify({ errors, data, extensions })}\n`;
 }
 
 /**

@@ -49,7 +49,7 @@ local REQUEST = validation.set({
     'advances_ids', 'keeps_times', 'keeps_unchanged_authors', 'skips_transitions', 'completes_references',
 })
 -- The keys of a request that the steps read from the state of a row.
-local ROW_SETTINGS = {'keeps_times', 'keeps_unchanged_authors', 'skips_transitions', 'completes_references', 'traversal_id'}
+local ROW_SETTINGS = {'is_trial', 'keeps_times', 'keeps_unchanged_authors', 'skips_transitions', 'completes_references', 'traversal_id'}
 -- Seconds for which a dry run can wait for other writes. A late one does no harm, so it needs no deadline from the gateway.
 local DRY_RUN_TIMEOUT = 5
 -- With more rows, a write yields between validation and insertion: each takes about 2 ms with the longest texts.
@@ -140,14 +140,6 @@ local function parse_in_turn(request, expires_at)
     return step, refuse_if_late(expires_at) or refusal
 end
 
--- Returns why a write with tasks cannot run now, or nil.
-local function prepare_tasks(is_vinyl)
-    if is_vinyl then
-        return validation.not_possible('A task cannot be enqueued or completed in a transaction with a space in vinyl')
-    end
-    return task_storage.open()
-end
-
 -- Copies a setting of a write to the state of each row. Leaves out nil and false, which would only enlarge these tables.
 local function share_setting(targets, name, value)
     for i = 1, value and #targets or 0 do
@@ -155,58 +147,26 @@ local function share_setting(targets, name, value)
     end
 end
 
--- Applies one write. Refuses it after its deadline, so that a request that waited in the socket of a frozen leader is
--- not applied when the leader resumes. `request.expires_at` is the deadline on this node's monotonic clock, in seconds.
-local function serve(request)
-    local expires_at = request.expires_at
-    if request.dry_run ~= nil then
-        expires_at = clock.monotonic() + DRY_RUN_TIMEOUT
-    elseif type(expires_at) ~= 'number' then
-        return validation.unsupported('A write needs expires_at: its deadline on the monotonic clock of this node, in seconds')
-    end
-    if request.closes_run ~= nil then
-        open_runs.close(request.closes_run)
-    end
-    if modes.is_bulk(request) then
-        -- Between two sweeps, bulk work could use up the room that is meant for other writes.
-        backlogs.update()
-    end
-    local schema_version = binding.schema_version()
-    local step, refusal = parse_in_turn(request, expires_at)
-    if refusal ~= nil then
-        return refusal
-    end
-    local key = request.request_id
-    if type(key) ~= 'string' or #key < 1 or #key > outcomes.MAX_KEY_BYTES then
-        return not_applied('NODE_FAILURE', ('The request id must have 1 to %d bytes'):format(outcomes.MAX_KEY_BYTES))
-    end
-    if #step.parsed > MANY_ROWS then
-        fiber.yield()
-    end
-    local targets = step.targets
-    local chosen_ids = reserved_ids.prepare(targets)
-    refusal = pass_gate(expires_at)
-    if refusal ~= nil then
-        return refusal
-    end
-    local reads = request.reads
+-- Returns the `Write` of write/modes.lua, still without `apply`. Returns nil and a reply if its tasks cannot be stored now.
+local function new_write(request, step, expires_at)
+    local targets, reads, tasks = step.targets, request.reads, request.tasks
     local is_vinyl = step.first_space ~= nil and step.first_space.is_vinyl
         or step.first_space == nil and reads ~= nil and repeated_reads.are_in_vinyl(reads)
-    local tasks = request.tasks
-    local task_refusal = tasks ~= nil and prepare_tasks(is_vinyl)
+    if tasks ~= nil and is_vinyl then
+        return nil, validation.not_possible('A task cannot be enqueued or completed in a transaction with a space in vinyl')
+    end
+    local task_refusal = tasks ~= nil and task_storage.open()
     if task_refusal then
-        return task_refusal
+        return nil, task_refusal
     end
     share_setting(targets, 'authors', step.authors)
-    share_setting(targets, 'is_trial', request.is_trial)
     share_setting(targets, 'is_import', request.omits_rows)
     for _, name in ipairs(ROW_SETTINGS) do
         share_setting(targets, name, request[name])
     end
-    local mode = modes.choose(request)
     local write = {
-        id = key, request = request, step = step, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
-        space = step.space and step.space.name, author = request.author, presets = request.presets,
+        id = request.request_id, request = request, step = step, fingerprint = step.fingerprint, expires_at = expires_at,
+        is_vinyl = is_vinyl, space = step.space and step.space.name, author = request.author, presets = request.presets,
         given_ids = given_ids.collect(targets),
         can_be_forwarded = request.dry_run ~= nil or tasks ~= nil and tasks.completed ~= nil and not tasks.completed.is_forwarded,
         targets = buckets.is_on() and targets,
@@ -216,13 +176,11 @@ local function serve(request)
     elseif request.turn ~= nil then
         write.turn = request.turn
     end
-    function write.apply()
-        reserved_ids.mark(chosen_ids)
-        return mode.apply(write)
-    end
-    local reply = write.targets and placement.run(request, write, mode.run, attempts.find_stored_reply) or mode.run(write)
-    turns.finish(write, reply)
-    task_turns.finish(write, reply)
+    return write
+end
+
+-- Returns the reply as the gateway gets it. `schema_version` is that from before the write was parsed.
+local function complete_reply(write, reply, schema_version)
     if reply.status == 'not_applied' and reply.code == 'NODE_FAILURE' and binding.schema_version() ~= schema_version then
         -- The write has waited since it was parsed, and a rebuild can have replaced its indexes.
         return not_applied('TRY_AGAIN', SCHEMA_CHANGED)
@@ -230,13 +188,67 @@ local function serve(request)
     reply.sender = nil
     reply.is_verified = write.is_verified
     if reply.status == 'ok' then
-        reply.columns = step.columns
+        reply.columns = write.step.columns
         reply.quoted_rows = nil
     end
-    if tasks ~= nil then
+    if write.request.tasks ~= nil then
         task_storage.changed:broadcast()
     end
     return reply
+end
+
+-- The steps of a write, in order. `serve_write` of operations.lua has checked the gateway's declaration, and the Lua memory.
+local function serve(request)
+    -- 1. Take the deadline. A request that has waited in the socket of a frozen leader must not be applied when the leader resumes.
+    local expires_at = request.dry_run ~= nil and clock.monotonic() + DRY_RUN_TIMEOUT or request.expires_at
+    if type(expires_at) ~= 'number' then
+        return validation.unsupported('A write needs expires_at: its deadline on the monotonic clock of this node, in seconds')
+    end
+    if request.closes_run ~= nil then
+        open_runs.close(request.closes_run)
+    end
+    if modes.is_bulk(request) then
+        -- Between two sweeps, bulk work could use up the room that is meant for other writes.
+        backlogs.update()
+    end
+
+    -- 2. Parse and validate the rows, the caller's rules and the idempotency key.
+    local schema_version = binding.schema_version()
+    local step, refusal = parse_in_turn(request, expires_at)
+    local key = request.request_id
+    if refusal ~= nil then
+        return refusal
+    elseif type(key) ~= 'string' or #key < 1 or #key > outcomes.MAX_KEY_BYTES then
+        return not_applied('NODE_FAILURE', ('The request id must have 1 to %d bytes'):format(outcomes.MAX_KEY_BYTES))
+    elseif #step.parsed > MANY_ROWS then
+        fiber.yield()
+    end
+    local chosen_ids = reserved_ids.prepare(step.targets)
+
+    -- 3. Wait while writes are paused. Refuse if the deadline has passed, or this node is not writable.
+    refusal = pass_gate(expires_at)
+    if refusal ~= nil then
+        return refusal
+    end
+
+    -- 4. Choose the work of the transaction. For a mutation of a client: evaluate the rules, and write the rows.
+    local write, task_refusal = new_write(request, step, expires_at)
+    if write == nil then
+        return task_refusal
+    end
+    local mode = modes.choose(request)
+    function write.apply()
+        reserved_ids.mark(chosen_ids)
+        return mode.apply(write)
+    end
+
+    -- 5. Return the stored reply of the key, or else commit that work with its reply (attempts.commit). A shard first holds the bucket.
+    local reply = write.targets and placement.run(request, write, mode.run, attempts.find_stored_reply) or mode.run(write)
+
+    -- 6. Pass on the turns on contended rows, and reply.
+    turns.finish(write, reply)
+    task_turns.finish(write, reply)
+    return complete_reply(write, reply, schema_version)
 end
 
 return {write = serve}
