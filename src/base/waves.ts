@@ -8,7 +8,7 @@
  * The number of steps per shard that fill a wave. A full wave starts at once, so that the nodes have work while the
  * gateway reads more requests.
  */
-const sizePerShard = 16;
+export const sizePerShard = 16;
 
 let fullWaveSize = sizePerShard;
 let pendingSteps: (() => void)[] = [];

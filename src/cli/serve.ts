@@ -13,7 +13,7 @@ import { exitCodes } from './exit-codes.js';
 import type { Shutdown } from './run-command.js';
 
 /** The time allowed for closing idle connections at the end of a shutdown. It usually takes milliseconds. */
-const closeTimeoutMs = 3_000;
+export const closeTimeoutMs = 3_000;
 
 /** `employee-gateway serve`: runs the gateway for nodes that are started elsewhere. */
 export async function runServeCommand(_args: CommandArguments, shutdown: Shutdown): Promise<number> {

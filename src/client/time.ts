@@ -2,7 +2,7 @@
 export const defaultTimeoutMs = 15_000;
 
 /** Enough for a failover and the restart of a gateway, and for a second attempt after a timeout. */
-export const defaultRetryForMs = 30_000;
+export const defaultRetryForMs = 2 * defaultTimeoutMs;
 
 /** The longest delay of `setTimeout`. */
 export const maxTimeoutMs = 2 ** 31 - 1;

@@ -12,6 +12,7 @@ import type { Logger } from 'pino';
 import { runWithTimeout } from '../base/clock.js';
 import { asError, getErrorMessage, OperatorError } from '../base/errors.js';
 import { assertOwnApolloVersion } from '../extensions/apollo-version.js';
+import { lastProbeMs } from '../records/query/write.js';
 import type { HttpRequest, OperationOrigin, PluginResponse } from './admission.js';
 import {
   createCancelledError,
@@ -47,7 +48,7 @@ const hookTimeoutMs = 30_000;
 const createHookTimeoutError = () => new Error(`a hook has not ended within ${hookTimeoutMs / 1000} s`);
 
 /** How long to wait for plugins after the deadline, so that the operation can fail first with a more precise error. */
-const deadlineGraceMs = 1_000;
+export const deadlineGraceMs = lastProbeMs + 200;
 
 function createDeadlineError(checked: CheckedApolloRequest): GraphQLError {
   const { tracker, deadlineAt } = checked.context;

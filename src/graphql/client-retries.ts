@@ -12,7 +12,7 @@ export interface KeyRetention {
 }
 
 /** `GRACE` of storage/outcomes.lua: no size limit removes an outcome sooner than this after the deadline of its request. */
-const graceMs = 60_000;
+export const graceMs = 60_000;
 
 /**
  * Checks `idempotencyKeyAgeMs`, the time since the first attempt of a mutation. Returns an error if the nodes can forget the key

@@ -2,6 +2,7 @@ import { getHeapStatistics } from 'node:v8';
 import type { FastifyReply, FastifyRequest, HookHandlerDoneFunction } from 'fastify';
 import type { Clock } from '../base/clock.js';
 import { describeOverload, noteRefusal } from '../base/queues.js';
+import { sizePerShard } from '../base/waves.js';
 import { GraphQLHttpError } from '../graphql/errors/http-error.js';
 import type { ReplicaSetLoad } from '../replicaset/replica-set.js';
 import { Throttle } from '../replicaset/throttle.js';
@@ -10,8 +11,8 @@ import { ClientAbortSignal } from './client-abort-signal.js';
 import { estimateHeapBytes } from './request-size.js';
 import { readRetryMarks } from './retry-marks.js';
 
-/** Enough to fill two waves (base/waves.ts). An iteration of the event loop then takes some tens of milliseconds. */
-const startsPerIteration = 32;
+/** Enough to fill two waves. An iteration of the event loop then takes some tens of milliseconds. */
+const startsPerIteration = 2 * sizePerShard;
 /** Reading, parsing and validating a body of this size takes about 2 ms. Only one such body starts in an iteration. */
 const largeBodyBytes = 2 ** 18;
 /** A request needs several iterations, so they must be short while it overtakes a backlog. */

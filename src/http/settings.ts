@@ -62,6 +62,9 @@ export interface HttpSettings {
   readonly pagesDirectory?: string;
 }
 
+/** Of WebSockets and event streams. Proxies close silent connections after 30 s or more. */
+export const pingIntervalMs = 12_000;
+
 export const defaultSettings: Required<Omit<HttpSettings, 'host' | 'port' | 'requestTimeoutMs'>> = {
   introspection: true,
   directExecution: false,
@@ -70,8 +73,8 @@ export const defaultSettings: Required<Omit<HttpSettings, 'host' | 'port' | 'req
   hostNames: 'loopback',
   rateLimit: 0,
   maxConnectionsPerSubject: 0,
-  // Equal to the ping interval of WebSockets, which are closed when there is no pong before the next ping.
-  unreadTimeoutMs: 12_000,
+  // As for WebSockets, which are closed when there is no pong before the next ping.
+  unreadTimeoutMs: pingIntervalMs,
   maxRequestBytes: 4 * 2 ** 20,
   keepAliveTimeoutMs: 72_000,
   trustedManifest: null,

@@ -1,5 +1,6 @@
 import type { Clock } from '../base/clock.js';
 import { BadInputError } from '../base/errors.js';
+import { idleIntervalMs } from '../replicaset/node-connections.js';
 import { attachToShards, getFirstShard, type Shard, type Shards } from '../shards/shards.js';
 import { createBroadcaster } from './broadcaster.js';
 import { conflate } from './conflate.js';
@@ -7,8 +8,8 @@ import { snapshotHistoryLength, type TopologySnapshot } from './leadership.type.
 import { createShardFeed, type ShardFeed } from './shard-feed.js';
 import type { Topology } from './topology.type.js';
 
-/** The time between regular snapshots. An idle gateway polls the nodes once a second, so lag and uptime change no faster. */
-const snapshotIntervalMs = 1_000;
+/** The time between regular snapshots. On an idle gateway, lag and uptime change only with each poll. */
+const snapshotIntervalMs = idleIntervalMs;
 
 /**
  * Serves the leadership and the topology (nodes, roles, replication) of all shards to GraphQL clients. Uses only the results of

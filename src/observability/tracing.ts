@@ -52,7 +52,7 @@ export interface TracingOptions {
 }
 
 /** Limits the wait for a collector that does not respond. Shorter than the time after which src/cli/serve.ts forces an exit. */
-const flushTimeoutMs = 2_000;
+export const flushTimeoutMs = 2_000;
 /** Clients choose the names of their operations, so names are truncated. */
 const maxNameLength = 100;
 

@@ -1,7 +1,7 @@
 import type { Clock } from '../base/clock.js';
 
 /** A request counts as activity for this long: the time that it can be in flight with the default REQUEST_TIMEOUT_MS. */
-const activeAfterRequestMs = 10_000;
+export const activeAfterRequestMs = 10_000;
 
 interface ActivityTrackerOptions {
   readonly clock: Clock;

@@ -5,7 +5,7 @@ import type { ReplicaSet } from './replica-set.js';
 import type { ReplicaSetView } from './view.js';
 
 /** The limit of write/failed_keys.lua. */
-const maxKeysPerList = 1_000;
+export const maxKeysPerList = 1_000;
 /** A busy leader replies sooner. A request that waits for longer has gained little by overtaking. */
 const timeoutMs = 1_000;
 

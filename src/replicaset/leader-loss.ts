@@ -42,7 +42,7 @@ export interface LeaderLoss {
 }
 
 /** A leader that is silent or stalled for two heartbeats (0.5 s) loses its quorum. A poll can begin 0.1 s after the failure. */
-const failingAfterMs = 400;
+export const failingAfterMs = 400;
 /** A shorter wait for the quorum is an ordinary commit. */
 const minStallMs = 100;
 /** A leader that has been frozen can answer again for a moment, before it learns that it was deposed. */

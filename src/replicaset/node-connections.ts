@@ -33,9 +33,9 @@ export interface NodeConnectionsOptions extends Pick<
  * A connected node that is silent for this long is unreachable. The value is four times the `replication.timeout` of our
  * configuration: after the same time of silence, the peers of a leader start an election.
  */
-const pollTimeoutMs = 1_000;
+export const pollTimeoutMs = 1_000;
 /** The poll interval while there are no requests and no listeners. Polling three nodes then takes less than 1 % of a core. */
-const idleIntervalMs = 1_000;
+export const idleIntervalMs = 1_000;
 
 /**
  * Owns the connections to all members of a replica set. Their status polls feed the tracker, which holds the current view of the

@@ -32,7 +32,7 @@ export type RetryDecision =
   | { readonly kind: 'refused' }
   | { readonly kind: 'defect' };
 
-const maxBackoffMs = 50;
+export const maxBackoffMs = 50;
 /** An index can take minutes, and thousands of writes can wait for it. Their calls must leave the leader time to build it. */
 const maxSlowBackoffMs = 250;
 /**

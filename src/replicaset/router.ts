@@ -87,13 +87,13 @@ interface Attempt {
  * A gateway reaches this limit while a node is frozen and not yet unreachable. More than `net_msg_max` requests (16,384 in our
  * configuration) would only wait in the socket of the node.
  */
-const maxRequestsInFlight = 10_000;
+export const maxRequestsInFlight = 10_000;
 
 /**
  * A write takes longer the more writes await their quorum. With thousands, a leader misses its heartbeats, and is deposed. These slots
  * allow 25,000 writes a second if a commit takes 10 ms.
  */
-const writeSlots = 256;
+export const writeSlots = 256;
 /** Enough writes in flight to keep a leader busy. Further writes mostly add to the latency. */
 const busyLeaderWrites = 64;
 /** The part of its time that a write may wait for a slot. If it were sent just before its deadline, its outcome would be unknown. */

@@ -14,7 +14,7 @@ interface ShiftRequest {
 export type ShiftKeeper = (request: ShiftRequest) => Promise<{ readonly mayKeep: boolean }>;
 
 /** Longer than the longest wait in write/shifts.lua. */
-const timeoutMs = 1_000;
+export const timeoutMs = 1_000;
 
 /** Asks the leader of a replica set: write/shifts.lua. Without its reply, the calls run anyway, and can only conflict more often. */
 export function createShiftKeeper(

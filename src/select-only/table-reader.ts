@@ -20,11 +20,11 @@ import {
 import { formatCreateIndex, type ReadableTable } from './table.js';
 
 /** The size of one SELECT. Nodes that run the gateway's Lua role have the same limits for a reply (read/calls.lua). */
-const batchLimits = { rows: 500, bytes: 2 ** 20 };
+export const batchLimits = { rows: 500, bytes: 2 ** 20 };
 /** The smallest batch, which is also used while the size of the rows is unknown. It is small, because a row can have 1 MiB by default. */
 const minBatchRows = 4;
 /** The number of rows that one read may examine. The Lua role has the same limit for a linearizable list. */
-const maxExaminedRows = 10_000;
+export const maxExaminedRows = 10_000;
 /** The higher limit for a read that lacks no index, in a space of the in-memory engine, memtx. */
 const maxExaminedIndexedRows = 100_000;
 /** The rows that memtx may skip one by one for an offset. */

@@ -20,7 +20,7 @@ const createTimeBound = (seconds: number, nanoseconds: number): RangeBound => ({
 
 const lastNanosecond = 999_999_999;
 /** The latest time that Tarantool supports, in the year 5,879,611. */
-const lastSecond = 185_480_451_417_600;
+export const lastSecond = 185_480_451_417_600;
 
 const earlierSpan = { low: undefined, high: createTimeBound(-1, 255) };
 const misplacedSpan = { low: createTimeBound(-1, 256), high: createTimeBound(-1, lastNanosecond) };

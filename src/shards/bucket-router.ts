@@ -11,6 +11,7 @@ import {
   formatWait,
 } from '../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver, ReplicaSetRequestOptions } from '../replicaset/replica-set.js';
+import { maxRequestsInFlight } from '../replicaset/router.js';
 import { isRejected, type Reply } from '../tarantool/reply.js';
 import { BucketMap } from './bucket-map.js';
 import { getFirstShard, type Shard, type Shards } from './shards.js';
@@ -21,7 +22,7 @@ export const homeBucket = 1;
 /** The pauses between retries. They are short, because a moving bucket is between two shards for some milliseconds. */
 const backoffLimits = { firstMs: 2, maxMs: 50 };
 /** The limit of requests that wait for a bucket: as many as a replica set can have in flight. */
-const maxWaiting = 10_000;
+const maxWaiting = maxRequestsInFlight;
 const refreshTimeoutMs = 1000;
 
 /**

@@ -6,7 +6,7 @@ import { markers } from './msgpack-markers.js';
  * The limit on the values in a frame, far above the 2,500 of the largest page of rows. Without a limit, a frame of 8 MiB of empty arrays
  * (one byte each) would be decoded into half a gigabyte of objects.
  */
-const maxValues = 500_000;
+export const maxValues = 500_000;
 /** A frame below this size cannot contain too many values. */
 const smallFrameBytes = 64 * 1024;
 

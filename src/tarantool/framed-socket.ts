@@ -49,7 +49,7 @@ interface PendingRequest {
  * With more unanswered requests, the connection is closed. Without a limit, the requests to a node that replies only to pings
  * would fill the memory. The limit is above the number of requests that Tarantool processes at a time (`net_msg_max`).
  */
-const maxPending = 20_000;
+export const maxPending = 20_000;
 
 /** The range of syncs (request ids) that this socket assigns. The driver counts its few requests from 0, so they do not collide. */
 const firstSync = 2 ** 31;

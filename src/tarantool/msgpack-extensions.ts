@@ -82,7 +82,7 @@ const plusNibble = 'c';
 const minusNibble = 'd';
 const alternativeMinusNibble = 'b';
 /** A decimal with a larger scale is written with an exponent instead of zeros. */
-const maxPlainScale = 38;
+export const maxPlainScale = 38;
 
 function decodeDecimal(payload: Buffer): string {
   const scaleMarker = payload.readUInt8(0);

@@ -183,7 +183,7 @@ export const describeDeclarationProblem = ({ path, message }: ReportedDeclaratio
   `${path}: ${message}`;
 
 /** Nodes apply the same limit to the problems that they send. */
-const maxDeclarationProblems = 20;
+export const maxDeclarationProblems = 20;
 
 /** Sorts and truncates the problems, so that two lists can be compared. Returns undefined if there are no problems. */
 export function normalizeDeclarationProblems(

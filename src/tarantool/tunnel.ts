@@ -17,9 +17,9 @@ interface TunnelOptions {
 type RelayConnection = Pick<TarantoolNode, 'name' | 'start' | 'stop' | 'call'>;
 
 /** The largest number of bytes that the relay accepts in one call. */
-const maxChunkBytes = 256 * 1024;
+export const maxChunkBytes = 256 * 1024;
 /** The relay waits for the far end for at most 5 s in each call. */
-const callTimeoutMs = 7_000;
+export const callTimeoutMs = 7_000;
 
 const readReplySchema = z.object({ bytes: z.string() });
 const writeReplySchema = z.object({ written: z.number().int().min(0) });

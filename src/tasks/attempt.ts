@@ -24,9 +24,9 @@ import {
 import { commitInTurn, type FinishedCall } from './task-turn.js';
 
 /** A third of the time for which a node gives a task to a gateway: records/tasks/leases.lua. */
-const renewalIntervalMs = 3_000;
+export const renewalIntervalMs = 3_000;
 /** For this long after a claim or a renewal, a node gives the task to no other gateway. */
-const safeLeaseMs = 3 * renewalIntervalMs;
+export const safeLeaseMs = 3 * renewalIntervalMs;
 
 export type AttemptResult =
   | { readonly outcome: 'succeeded' }

@@ -11,7 +11,7 @@ import { type BucketRouter, createBucketRouter } from '../shards/bucket-router.j
 import { getFirstShard, type Shard, type Shards } from '../shards/shards.js';
 
 /** Longer than a failover, and than a node lets a gateway wait for work. */
-const callTimeoutMs = 5_000;
+export const callTimeoutMs = 5_000;
 
 type Arguments<Name extends QueueOperation> = QueueRequest<Name>['arguments'];
 

@@ -13,9 +13,9 @@ import { type AttemptReport, RunningAttempts, type TaskObserver } from './runnin
 import { Scheduler } from './scheduler.js';
 import { ServedTasks, type TaskProject } from './served-tasks.js';
 
-const failurePauseMs = 1_000;
+export const failurePauseMs = 1_000;
 /** The longest pause after claims that have found nothing, because other gateways were faster. */
-const maxIdlePauseMs = 50;
+export const maxIdlePauseMs = 50;
 /** How often a gateway asks whether the spaces of `on` are recorded. A reload of the nodes can change that. */
 const recordingCheckIntervalMs = 30_000;
 

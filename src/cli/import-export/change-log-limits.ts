@@ -11,8 +11,8 @@ export interface ChangeLogLimits {
 }
 
 // These defaults must equal those of the nodes, in changes/retention.lua.
-const defaultMaxRows = 200_000;
-const defaultShareOfMemory = 1 / 16;
+export const defaultMaxRows = 200_000;
+export const defaultShareOfMemory = 1 / 16;
 
 /** Reads the limits of one node from config.yaml. `memoryBytes` is the node's `memtx.memory`. Rejects with ConfigError. */
 export async function readChangeLogLimits(

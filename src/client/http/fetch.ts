@@ -23,7 +23,7 @@ export interface FetchOptions extends TokenOptions {
 }
 
 /** Under heavy load, the nodes remember a key for only a minute after its deadline. The rest is a margin for the network. */
-const maxRetryForMs = 50_000;
+export const maxRetryForMs = 50_000;
 
 /**
  * Creates a `fetch` for the gateway. It gives each mutation an idempotency key, retries GraphQL requests while that is safe, and

@@ -20,6 +20,7 @@ import { CallTurn } from './call-turn.js';
 import { collectClaims, isExclusive, toLeaderTurnMs, type Claims } from './claims.js';
 import type { Contention } from './contention.js';
 import { PipelineRun, type RunEffects } from './pipeline.js';
+import { maxHandoverMs } from './shifts.js';
 
 /*
  * Optimistic concurrency for serializable code. A run logs its reads, and sends them with its writes to the leader. If a read now has
@@ -59,8 +60,8 @@ const maxConflicts = 100;
 const maxPipelinedRuns = 3;
 /** The limit for the random pause between two runs, which grows by 1 ms with each run. */
 const maxPauseMs = 20;
-/** Other gateways wait for the slowest call of a shift, whatever its rows are. */
-const maxQuickRunMs = 100;
+/** Other gateways wait for the slowest call of a shift, whatever its rows are. A handover must outlast a quick call. */
+const maxQuickRunMs = maxHandoverMs / 2.5;
 /** A delayed call does not commit this close to its deadline, so that it ends with CONFLICT, and not with an unknown outcome. */
 const deadlineReserveMs = 50;
 

@@ -11,9 +11,9 @@ import type { ShiftAction, ShiftKeeper } from '../../replicaset/shift-keeper.js'
  */
 
 /** For this long, a shift admits calls although another gateway waits. A handover costs two round trips. */
-const minShiftMs = 50;
+export const minShiftMs = 50;
 /** A handover waits no longer for a call that has turned out to be slow. It must end within the lease of write/shifts.lua. */
-const maxHandoverMs = 250;
+export const maxHandoverMs = 250;
 
 /** The part of one call in a shift. */
 export interface Seat {

@@ -16,7 +16,7 @@ export interface RouteResponse {
 }
 
 /** As for a GraphQL response, which is also held in memory until it is sent. */
-const maxResponseBytes = 32 * 2 ** 20;
+export const maxResponseBytes = 32 * 2 ** 20;
 
 /** The nodes keep each stored response in memory for `idempotency_ttl`. This is enough for a few rows as JSON. */
 const maxStoredBytes = 16 * 1024;

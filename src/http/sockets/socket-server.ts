@@ -19,6 +19,7 @@ import type { ConnectionLimiter } from '../connection-limiter.js';
 import { foreignHostMessage, hasLoopbackHost, type PageOrigins } from '../cross-origin.js';
 import { HttpRequestError, getRoutePath, chooseRequestId } from '../operation-request.js';
 import { endWithError } from '../raw-response.js';
+import { pingIntervalMs } from '../settings.js';
 import { keepAliveFrame, legacyProtocol, LegacySocketAdapter } from './legacy-protocol.js';
 import { createMessageSocket, type MessageSocket } from './message-socket.js';
 import { ConnectionRejectedError, type SocketContext, createSocketProtocol } from './socket-protocol.js';
@@ -39,8 +40,6 @@ const noProtocolReason = `Name the subprotocol: new WebSocket(url, "${GRAPHQL_TR
 
 const goingAwayCloseCode = 1001;
 const tooLargeCloseCode = 1009;
-// Proxies close silent connections after 30 s or more. A lost client is detected within two intervals.
-const pingIntervalMs = 12_000;
 // The number of clients that are pinged in one event-loop iteration. Their pings block the loop for about 5 ms.
 const pingsPerIteration = 200;
 

@@ -1,10 +1,8 @@
 import type { ServerResponse } from 'node:http';
 import { finished } from 'node:stream';
 import type { FastifyReply } from 'fastify';
+import { pingIntervalMs } from '../settings.js';
 import { SocketWriteBatcher } from '../sockets/socket-write-batcher.js';
-
-// Proxies close silent connections after 30 s or more.
-const pingIntervalMs = 12_000;
 
 /** A response of server-sent events (https://html.spec.whatwg.org/multipage/server-sent-events.html). */
 export class EventStream {

@@ -20,7 +20,7 @@ import { readPages, type ExportPage } from './pages.js';
 import { createExportPlan, findNextPlan, type ExportPlan } from './plans.js';
 
 /** For this time, the nodes wait for the client to ask for the next page. After a longer pause, they need their change logs. */
-const holdSeconds = 30;
+export const holdSeconds = 30;
 /** Each failover, release or long pause can cost a moment. Without progress in between, a further attempt would fail too. */
 const maxLostMoments = 5;
 

@@ -11,8 +11,11 @@ import type { ExportPlan } from './plans.js';
 /** A page of this size is about 100 kB of text, which occupies the event loop for a few milliseconds. */
 const maxPageRows = 1_000;
 
-/** Long enough for several leader elections, because a failure after the first page makes the client repeat the whole export. */
-const laterPageTimeoutMs = 60_000;
+/**
+ * Long enough for several leader elections, because a failure after the first page makes the client repeat the whole export.
+ * Shorter than the 60 s after which proxies cut off a silent response, so that the last line can say why the export has failed.
+ */
+export const laterPageTimeoutMs = 50_000;
 
 /** The error codes for a read that takes too many bytes, too much work or too much time. A shorter page can succeed. */
 const pageTooLongCodes: readonly unknown[] = ['LIMIT_EXCEEDED', 'FILTER_TOO_EXPENSIVE', 'DEADLINE_EXCEEDED'];

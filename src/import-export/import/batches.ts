@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { FileRow, RowSequence } from '../read/row-file.js';
 
 // A batch is one transaction. It is kept small, because other clients wait while the leader applies it.
-const maxRows = 500;
+export const maxRows = 500;
 const maxCharacters = 2 ** 18;
 
 /** How long a batch may wait for a leader. A failover takes only seconds. */

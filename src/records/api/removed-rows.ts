@@ -91,7 +91,7 @@ async function lookUp(
 }
 
 /** MAX_DIGITS of values/arithmetic.lua. */
-const maxDigits = 37;
+export const maxDigits = 37;
 
 const operators = {
   add: { exact: addExact, float: (a: number, b: number) => a + b },

@@ -109,7 +109,7 @@ export interface ChangeLogLocation {
  * The time after which an unanswered call is repeated. If the leader changes sooner, the router repeats the call
  * at once.
  */
-const callTimeoutMs = 5_000;
+export const callTimeoutMs = 5_000;
 const retryDelayMs = 100;
 /** How long a gateway that has missed a release gets to load the new files. Its subscriptions then end, so that clients try another one. */
 const reloadTimeMs = 3_000;

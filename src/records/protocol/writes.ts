@@ -225,7 +225,7 @@ function encodeTransaction(
 }
 
 /** Longer subjects are truncated, because the change log stores the subject with each changed row. The `sub` of any accepted token fits. */
-const maxSubjectLength = 256;
+export const maxSubjectLength = 256;
 /** In place of the depth of a task: records/tasks/change_tasks.lua. */
 const skippedDepth = -1;
 

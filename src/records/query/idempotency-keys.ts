@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { BadInputError } from '../../base/errors.js';
 
-const maxKeyLength = 128;
+export const maxKeyLength = 128;
 
 /** True for a valid key. Only visible ASCII is allowed, so that a key can be sent in an HTTP header. */
 export function isIdempotencyKey(value: unknown): value is string {

@@ -54,7 +54,7 @@ interface ValueLimits {
 
 const clientLimits: ValueLimits = { listLength: maxListLength, values: filterLimits.values };
 /** Code can pass the ids of all rows of one `find`, also in both branches of an `or`. */
-const codeLimits: ValueLimits = { listLength: 1_000, values: 2_500 };
+export const codeLimits: ValueLimits = { listLength: 1_000, values: 2_500 };
 
 /** Describes where in the argument the parser is. */
 interface ParseContext {

@@ -23,10 +23,7 @@ import {
  * caller's token, and the time at which related rows count as expired (expiry.ts).
  */
 
-/**
- * The maximum number of values of a claim. Microsoft Entra ID lists up to 200 groups. The Tarantool nodes have the same
- * limit in read/conditions.lua.
- */
+/** The maximum number of values of a claim. Microsoft Entra ID lists up to 200 groups. */
 export const maxClaimValues = 500;
 
 /** What the rules know about a caller. */

@@ -5,7 +5,7 @@ import type { UnparsedRow } from './children.js';
 import type { WriteStep } from './write.js';
 
 /** The limit of the nodes for the rows of one write: write/written_bytes.lua. */
-const maxMutationBytes = 2 * 2 ** 20;
+export const maxMutationBytes = 2 * 2 ** 20;
 const bytesPerBase64Character = 3 / 4;
 
 /** Counts only what can be large: strings, bytes and JSON. */

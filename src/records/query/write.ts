@@ -22,7 +22,7 @@ export const maxSteps = 100;
 /** The higher limit for custom operations, and for a write that joins several lists of up to `maxSteps` steps (the origin `sequence`). */
 export const maxSequenceSteps = 1000;
 
-/** How long a mutation that gives up waits for a stored outcome, even after its deadline. Below the grace in graphql/apollo.ts. */
+/** How long a mutation that gives up waits for a stored outcome, even after its deadline. */
 export const lastProbeMs = 800;
 
 /** Values by the declared names of their fields. */

@@ -5,7 +5,7 @@ import { everyRow, flattenAnd } from '../query/filter.js';
 import type { Read, ReadResults } from '../query/read.js';
 
 /** The largest offset that the gateway applies itself. It equals the number of rows that a linearizable list may examine. */
-const maxSkippedRows = 10_000;
+export const maxSkippedRows = 10_000;
 
 /**
  * Serves a page whose offset no index can apply: reads the skipped rows too, and drops them. Rejects like

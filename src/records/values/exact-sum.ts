@@ -1,4 +1,5 @@
 import { toCanonicalNumber } from './exact-number.js';
+import { maxScale } from './scale.js';
 
 /* Sums and averages of decimals, computed with BigInt so that floating-point rounding loses no digit. */
 
@@ -11,7 +12,7 @@ export interface ExactDecimal {
 /** An average has this many more digits behind the point than its sum. */
 const averageDigits = 10;
 /** More than the largest scale. */
-const quotientPlaces = 40;
+const quotientPlaces = maxScale + 2;
 /**
  * Bounds the size of a sum. Stored decimals can have any exponent, and a sum needs every digit between the smallest and
  * the largest exponent.

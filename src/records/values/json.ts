@@ -5,7 +5,7 @@ import { loneSurrogate } from './texts.js';
 /* The GraphQL scalar `JSON`. It rejects values that Tarantool would not store unchanged. */
 
 /** The maximum nesting of a value. Tarantool encodes up to 128 levels, including those around the value. */
-const maxDepth = 100;
+export const maxDepth = 100;
 
 /** True for a 64-bit integer that is too large for JavaScript, so that parsing JSON can have rounded it. */
 const isLongInteger = (value: number): boolean =>

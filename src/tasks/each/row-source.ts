@@ -11,6 +11,7 @@ import {
 } from '../../records/model/errors.js';
 import { Row } from '../../records/model/row.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
+import { fullBudget } from '../../records/protocol/reads.js';
 import { createIdFilter, everyRow, intersectFilters, type RowFilter } from '../../records/query/filter.js';
 import type { Input } from '../../records/query/inputs.js';
 import {
@@ -53,8 +54,8 @@ interface RowPage {
 
 /** A batch has at most the rows of one page. The leader commits this many in a few milliseconds. */
 const maxPageRows = 200;
-/** Far below the 12,000 rows that a complex filter may examine in one read. */
-const windowRows = 1_000;
+/** Far below the rows that a complex filter may examine in one read. */
+const windowRows = fullBudget / 12;
 
 const keySchema = z.array(z.union([z.string(), z.number(), z.boolean(), z.null()]));
 

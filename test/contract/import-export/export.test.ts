@@ -116,7 +116,7 @@ test('each page has a deadline of its own', async () => {
     clock.advance(1_900);
   };
   expect((await download(gateway, 'employees.jsonl')).lines).toHaveLength(2_500);
-  expect(timesLeft).toEqual([2_000, 60_000, 60_000]);
+  expect(timesLeft).toEqual([2_000, 50_000, 50_000]);
 });
 
 test('a page that exceeds a limit is read in shorter ones', async () => {

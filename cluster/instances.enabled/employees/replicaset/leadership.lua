@@ -14,6 +14,7 @@ local leadership = {
 
 -- Seconds, for commits that no request waits for. If the leader is deposed while it waits, the next leader continues.
 local COMMIT_TIMEOUT = 5
+leadership.COMMIT_TIMEOUT = COMMIT_TIMEOUT
 
 local native = {has_synchronous_spaces = true}
 

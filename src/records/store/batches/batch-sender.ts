@@ -33,7 +33,7 @@ export interface BatchScope {
 /** Queues a lookup again, for another step. */
 type Requeue = (lookup: Lookup, step: ReadStep, operation: StoreOperation) => void;
 
-const maxReadsPerCall = 200;
+export const maxReadsPerCall = 200;
 /** A long call ends this much before its deadline, so that the node's reply, which can name a missing index, arrives in time. */
 const replyMarginMs = 25;
 

@@ -16,7 +16,7 @@ export interface ShortCall extends SwapRemoveMember {
 /** With fewer operations, a second call costs more time than the split saves. */
 const minOperationsToSplit = 10;
 /** The expected time of one call of live queries. A node stops after 5 ms (read/calls.lua), and the rest must be sent again. */
-const maxLiveCallMs = 4;
+export const maxLiveCallMs = 4;
 
 /**
  * Divides a large call of nested queries between two calls, so that the gateway handles the first reply while the node

@@ -16,9 +16,9 @@ const maxOlderBytes = 16 * 2 ** 20;
 /** The size with which a small or empty segment counts in the cache. */
 const minSegmentBytes = 1000;
 /** The limits of one reply of a node (read/changes.lua). */
-const replyLimits = { entries: 500, bytes: 2 ** 20 };
+export const replyLimits = { entries: 500, bytes: 2 ** 20 };
 /** How long a node holds a call while it has no new entry. The shutdown of a node can be delayed by as much. */
-const longPollSeconds = 1;
+export const longPollSeconds = 1;
 /** The pause between two calls is 1 ms per change, up to this limit. Under load, one call then fetches many commits. */
 const maxPauseMs = 25;
 /** Cursors from this number on are refused. No log gets this long, and a node would decode the number as cdata and fail to look it up. */

@@ -10,6 +10,7 @@ import {
   type RowFilter,
   type RelationReplacer,
 } from '../../query/filter.js';
+import { filterLimits } from '../../query/parse-filter.js';
 import type { Read, ReadSelection } from '../../query/read.js';
 import type { StoredValue } from '../../values/stored-value.js';
 import { readJoinValue, matchRow } from '../row-tests.js';
@@ -23,7 +24,7 @@ import { buildValuesFilter, splitIntoChunks, splitIntoClauses, substituteRelatio
  * The most join values that replace one relation in a filter. A client may put the same number of values in a
  * filter.
  */
-const maxInlinedValues = 1_000;
+const maxInlinedValues: number = filterLimits.values;
 
 /** After the gateway has tested this many rows, a long scan of the related space is likely cheaper than testing further rows. */
 const manyCandidates = 10_000;

@@ -85,7 +85,7 @@ export function findBucketForRead(read: Read, bucketCount: number): number | nul
 /** Above this magnitude, a double cannot represent every integer. */
 const maxExactInteger = 2 ** 53;
 /** From this magnitude on, Tarantool decodes an integer as 64-bit cdata, which prints with the suffix LL or ULL. */
-const minCdataInteger = 1e14;
+export const minCdataInteger = 1e14;
 
 /** Formats a value as Lua's `tostring` formats that field of a tuple. Nodes hash this text. */
 export function formatAsLuaString(value: StoredValue, { type }: Pick<SpaceField, 'type'>): string {

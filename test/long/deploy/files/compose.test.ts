@@ -104,10 +104,10 @@ describe('deploy/compose/compose.yaml', () => {
     expect(run('ls nodes/a/*/a/0.snap | wc -l; ls archive')).toMatch(/^3\ncurrent-until-noon-\w+\n$/);
   });
 
-  test('sets nothing of the gateways that is no setting, and leaves them the time that they need to stop', async () => {
+  test('sets nothing of the gateways that is no setting', async () => {
     const gateways = named(/^gateway/);
     expect(gateways).toHaveLength(2);
-    for (const [, { environment, env_file: file = '', stop_grace_period: grace = '' }] of gateways) {
+    for (const [, { environment, env_file: file = '' }] of gateways) {
       const given = Object.entries(environment).map(([name, value]) => [name, String(value)]);
       const variables = {
         ...Object.fromEntries(given),
@@ -116,9 +116,6 @@ describe('deploy/compose/compose.yaml', () => {
       expect(Object.keys(variables).filter((name) => !settingNames.has(name))).toEqual([]);
       const settings = parseSettings(variables, { cwd: '/', packageRoot });
       expect(decideAccessMode(settings)).toBe('token-required');
-      expect(Number.parseInt(grace, 10) * 1000).toBeGreaterThan(
-        settings.stopDelayMs + settings.stopTimeoutMs + 5_000,
-      );
     }
   });
 
@@ -144,13 +141,10 @@ describe('deploy/compose/haproxy.cfg', () => {
     expect(Object.keys(services['balancer']?.depends_on ?? {})).toEqual(servers.map(([name]) => name));
   });
 
-  test('waits longer for an answer than a request may take, and for a message than two pings', async () => {
+  test('waits less for headers than for the next request, and an hour for an import', async () => {
     const text = await readDeployed('compose/haproxy.cfg');
     const seconds = (name: string) => Number(new RegExp(`^ +timeout ${name} (\\d+)s$`, 'm').exec(text)?.[1]);
-    const { requestTimeoutMs } = parseSettings({}, { cwd: '/', packageRoot });
-    expect(seconds('server') * 1000).toBeGreaterThan(requestTimeoutMs + 5_000);
     expect(seconds('http-request')).toBeLessThan(seconds('http-keep-alive'));
-    expect(seconds('tunnel')).toBeGreaterThan(24);
     expect(text).toMatch(/^ +http-request set-timeout server 1h if \{ path_beg \/import\/ \}$/m);
   });
 });

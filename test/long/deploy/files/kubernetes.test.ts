@@ -199,8 +199,8 @@ test('nodes.yaml keeps the data of a node in a volume where the image writes it'
   expect(volumeMounts.find(({ name }) => name === claim)?.mountPath).toBe(`${folder}/var`);
 });
 
-test('gateway.yaml sets nothing that is no setting, and leaves the gateway the time that it needs to stop', () => {
-  const { terminationGracePeriodSeconds, containers } = gateway.workload.spec.template.spec;
+test('gateway.yaml sets nothing that is no setting', () => {
+  const { containers } = gateway.workload.spec.template.spec;
   const [{ env, envFrom, ports }] = containers;
   expect(envFrom.map(({ configMapRef }) => configMapRef?.name)).toEqual([configMapGenerator[1].name]);
   const given = env.map(({ name, value = '' }) => [name, value]);
@@ -210,9 +210,6 @@ test('gateway.yaml sets nothing that is no setting, and leaves the gateway the t
   expect(decideAccessMode(settings)).toBe('token-required');
   expect([settings.port, settings.metricsAddress?.port]).toEqual(
     ports.map(({ containerPort }) => containerPort),
-  );
-  expect(terminationGracePeriodSeconds * 1000).toBeGreaterThan(
-    settings.stopDelayMs + settings.stopTimeoutMs + 5_000,
   );
 });
 

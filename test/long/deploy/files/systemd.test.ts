@@ -20,14 +20,11 @@ describe('deploy/systemd/employee-gateway.service', () => {
     expect(parseCommandLine(args)).toMatchObject({ kind: 'run', command: 'serve' });
   });
 
-  test('has settings that there are in its example, and the time that it needs to stop', async () => {
+  test('has settings that there are in its example', async () => {
     const variables = await readEnvironment('systemd/gateway.env.example');
     expect(Object.keys(variables).filter((name) => !settingNames.has(name))).toEqual([]);
     const settings = parseSettings(variables, { cwd: '/', packageRoot });
     expect(decideAccessMode(settings)).toBe('token-required');
-    const { stopDelayMs, stopTimeoutMs } = settings;
-    const [seconds] = gateway?.get('TimeoutStopSec') ?? [];
-    expect(Number(seconds) * 1000).toBeGreaterThan(stopDelayMs + stopTimeoutMs + 5_000);
   });
 });
 

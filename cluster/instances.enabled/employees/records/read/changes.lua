@@ -1,5 +1,6 @@
 -- The operations on the change log of a space, which the leader serves. The comment of each function has its request and its reply.
 local buckets = require('records.catalog.buckets')
+local calls = require('records.read.calls')
 local chains = require('records.changes.chains')
 local conditions = require('records.read.conditions')
 local consistency = require('records.read.consistency')
@@ -20,8 +21,8 @@ local validation = require('records.values.validation')
 local wire = require('records.values.wire')
 local yield_points = require('records.values.yield_points')
 
--- As for a page of rows (read/calls.lua).
-local LIMITS = {entries = 500, bytes = 2 ^ 20}
+-- As for a page of rows.
+local LIMITS = {entries = 500, bytes = calls.BYTES}
 -- Seconds.
 local MAX_WAIT = 5
 

@@ -29,11 +29,11 @@ local outcomes = {
 }
 
 -- Makes the id of a part longer than any request id (write/write.lua), so that they cannot collide.
-local PART_SEPARATOR = ('\0'):rep(128)
+local PART_SEPARATOR = ('\0'):rep(outcomes.MAX_KEY_BYTES)
 
 -- Seconds. Ten minutes: the maximum of a gateway's REQUEST_TIMEOUT_MS, and sixty times its default.
-local DEFAULT_TTL = 600
 local LONGEST_DEADLINE = 600
+local DEFAULT_TTL = LONGEST_DEADLINE
 -- About 150 MB. Above this limit, the oldest outcomes are removed before `idempotency_ttl`.
 local DEFAULT_MAX_RECORDS = 500000
 -- Seconds after a request's deadline during which no size limit removes its outcome: the client can still retry.

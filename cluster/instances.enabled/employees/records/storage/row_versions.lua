@@ -13,6 +13,7 @@ local row_versions = {idle_pause = 0.05}
 local FEW_VERSIONS = 32
 -- While the node has fewer versions than this, no call of Tarantool's index:count() takes more than 10 ms.
 local MANY_VERSIONS = 20000
+row_versions.MANY_VERSIONS = MANY_VERSIONS
 -- Seconds that len() takes in a space with several thousand versions.
 local SLOW_LEN_SECONDS = 2e-4
 local STEPS_PER_CLOCK_CHECK = 256

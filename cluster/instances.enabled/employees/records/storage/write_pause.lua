@@ -17,7 +17,7 @@ local FIRST_BACKOFF, MAX_BACKOFF = 60, 3600
 local POLL_INTERVAL = 0.02
 local SHORT_PAUSE = 0.001
 -- Seconds. As long as a commit waits by default.
-local QUORUM_TIMEOUT = 5
+local QUORUM_TIMEOUT = leadership.COMMIT_TIMEOUT
 -- Followers change a space with fewer rows in less than 0.1 s, so their acknowledgements are not delayed for long.
 local MANY_ROWS = 20000
 local TOO_LONG = 'its index or format takes longer than writes can wait (%d s), and can be completed only while no client writes'

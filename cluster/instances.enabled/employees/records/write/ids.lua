@@ -32,7 +32,7 @@ local IDS_PER_SECOND = 3e6
 -- A year after EPOCH. Lower ids were chosen by clients, or generated before their space was sharded.
 local LOWEST_SHARDED_ID = 365 * 86400 * IDS_PER_SECOND
 
--- For backup/id_gap.lua.
+-- For backup/id_gap.lua and write/new_rows.lua.
 ids.LIMITS = {MAX_ID = MAX_ID, UNREACHABLE = UNREACHABLE, EPOCH = EPOCH, IDS_PER_SECOND = IDS_PER_SECOND}
 
 local function entry_of(space)

@@ -19,7 +19,7 @@ local values = require('records.values.values')
 local wire = require('records.values.wire')
 
 -- An id that a client gives advances the sequence of the index. From here on, too few exact numbers would remain for its owner.
-local MAX_GIVEN_ID = 2 ^ 52
+local MAX_GIVEN_ID = ids.LIMITS.UNREACHABLE
 
 local function refuse_missing_key(space, field)
     local message = ('a new row of %s needs its %s'):format(space.name, field.name)

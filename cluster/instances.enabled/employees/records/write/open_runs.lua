@@ -8,14 +8,15 @@ local fibers = require('replicaset.fibers')
 local ids = require('records.write.ids')
 local leadership = require('replicaset.leadership')
 local long_writes = require('records.storage.long_writes')
+local row_versions = require('records.storage.row_versions')
 local triggers = require('records.catalog.triggers')
 
 local open_runs = {}
 
 -- Twice the 64 concurrent clients that an ordinary request must allow for.
 local MAX_RUNS = 128
--- The rows that all runs may have read or written. From 20,000 versions of rows, counts become scans: storage/row_versions.lua.
-local MAX_ROWS = 16000
+-- The rows that all runs may have read or written. With many versions of rows, counts become scans.
+local MAX_ROWS = row_versions.MANY_VERSIONS * 4 / 5
 -- Code that pauses for longer waits for another service, or has ended without a commit.
 local IDLE_SECONDS = 2
 -- The default deadline of a request. A task that takes longer replays its steps once in this time.

@@ -14,6 +14,7 @@ local held_rows = require('records.write.held_rows')
 local leadership = require('replicaset.leadership')
 local long_writes = require('records.storage.long_writes')
 local repeated_reads = require('records.write.repeated_reads')
+local turn_waits = require('records.write.turn_waits')
 local turns = require('records.write.turns')
 local validation = require('records.values.validation')
 
@@ -21,14 +22,14 @@ local task_turns = {}
 
 -- Each waiting turn takes one of the 256 write slots of a gateway.
 local MAX_WAITING_TURNS = 64
--- Further writes do not wait. A gateway refuses requests once it has 10,000.
-local MAX_WAITING_WRITES = 2000
+-- Further writes do not wait.
+local MAX_WAITING_WRITES = turn_waits.MAX_WAITS
 -- Seconds that a waiting write or turn leaves before its deadline; at most half of its time.
 local DEADLINE_RESERVE = 1
 -- After a turn, the rows are free for this share of its time, so that a stream of tasks cannot starve the clients.
 local REST_SHARE = 1 / 2
--- Seconds. The longest pause before a gateway sends a write again (src/replicaset/retry-policy.ts), and the time for sending it.
-local MAX_PAUSE, SENDING_TIME = 0.05, 0.01
+-- Seconds. The longest pause before a gateway sends a write again, and the time for sending it.
+local MAX_PAUSE, SENDING_TIME = turn_waits.MAX_PAUSE, turn_waits.SENDING_TIME
 -- The rows that a write examines for the held queries of one turn: about 2 ms, before and after its steps.
 local MAX_EXAMINED_ROWS = 2000
 

@@ -3,8 +3,6 @@
 local clock = require('clock')
 local fiber = require('fiber')
 
-local turn_waits = {}
-
 -- Seconds. The longest pause is that of src/replicaset/retry-policy.ts. With it, a write waits for less than one second.
 local MAX_WAIT, MAX_PAUSE = 0.9, 0.05
 -- Seconds from the end of a pause until the write is applied.
@@ -13,6 +11,8 @@ local SENDING_TIME = 0.01
 local DEADLINE_RESERVE = 0.1
 -- Further writes do not wait. A gateway refuses requests once it has 10,000.
 local MAX_WAITS = 2000
+
+local turn_waits = {MAX_PAUSE = MAX_PAUSE, SENDING_TIME = SENDING_TIME, MAX_WAITS = MAX_WAITS}
 
 ---@class TurnWait
 ---@field turn Turn
