@@ -125,8 +125,8 @@ const defineClusterVariables = ({ cwd, packageRoot, projectConfig }: Directories
       'The deadline of an operation, including any wait for a leader. Must exceed `POLL_INTERVAL_MS`.',
     ),
   // The nodes replace a frozen leader in about 1 s. With the default, the gateway notices the new leader at most 10 % later,
-  // and each node answers 10 small calls a second.
-  POLL_INTERVAL_MS: integerInRange({ min: 10, max: 10_000 })
+  // and each node answers 10 small calls a second. A release takes a gateway that is silent for 2 s as gone.
+  POLL_INTERVAL_MS: integerInRange({ min: 10, max: 1_000 })
     .default(100)
     .describe('How often the gateway asks each node for its status.'),
   // Enough for a failover of 5 s at 2,000 requests a second. Each waiting request takes about 10 kB of memory.

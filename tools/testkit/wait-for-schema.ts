@@ -19,6 +19,7 @@ export async function waitForSchema(cluster: PrivateCluster, options: SchemaWait
   for (const replicaSet of replicaSets) {
     const nodes = nodesOf(cluster, replicaSet);
     const hasSchema = async () => {
+      if (cluster.awaitsDeclaration(replicaSet)) return false;
       const leader = findLeader(await cluster.truth(nodes), nodes.length);
       return leader !== null && cluster.evaluate(leader, isSchemaApplied);
     };

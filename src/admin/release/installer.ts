@@ -4,6 +4,7 @@ import { compileConfig } from '../../config/compiled-config.js';
 import type { Log } from '../../observability/log.js';
 import type { DeclarationToCompile } from '../../records/declaration/compile.js';
 import { isSameDeclaration } from '../../records/declaration/variant.js';
+import { installDeclaration } from '../../records/protocol/declaration.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../../replicaset/replica-set.js';
 import { findLeaderStatus } from '../../shards/observed-shards.js';
 import { attachToShards, type Shard, type Shards } from '../../shards/shards.js';
@@ -45,11 +46,9 @@ export function installWhereMissing(shards: Shards<InstallableSet>, options: Ins
   }
 
   async function offer({ replicaSet }: Shard<InstallableSet>, served: DeclarationToCompile): Promise<void> {
-    const request = { op: 'install', declaration: await compileConfig(served) } as const;
-    const deadlineAt = clock.now() + timeoutMs;
-    const reply = await replicaSet.write(request, { deadlineAt, signal: stopping.signal });
-    if (reply.status === 'rejected')
-      log.error({ declaration: served.declaration.hash }, String(reply['message']));
+    const call = { deadlineAt: clock.now() + timeoutMs, signal: stopping.signal };
+    const refusal = await installDeclaration(replicaSet, await compileConfig(served), call);
+    if (refusal !== null) log.error({ declaration: served.declaration.hash }, refusal);
   }
 
   async function installNext(): Promise<void> {

@@ -1,6 +1,8 @@
 import { readPackageVersion } from '../../base/package-root.js';
+import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
 import type { GatewayCode } from '../../tarantool/node-status.js';
 import { protocolVersion } from '../../tarantool/protocol-version.js';
+import type { CompiledDeclaration } from '../declaration/compile.js';
 import { snakeCase } from '../model/names.js';
 import { listDeclaredSpaces, type Space, type SpaceField } from '../model/space.js';
 
@@ -40,6 +42,16 @@ export function buildPollFields(
 
   const outline = listDeclaredSpaces(spaces).map(outlineSpace);
   return { ...poll, outline };
+}
+
+/** Offers a declaration to a leader that has none. Resolves to the reason of a refusal, or to null. Rejects like `ReplicaSet.write`. */
+export async function installDeclaration(
+  replicaSet: ReplicaSet,
+  declaration: CompiledDeclaration,
+  options: ReplicaSetRequestOptions,
+): Promise<string | null> {
+  const reply = await replicaSet.write({ op: 'install', declaration }, options);
+  return reply.status === 'rejected' ? String(reply['message']) : null;
 }
 
 /** The status poll with which a command begins each connection: releases/refusals.lua. */

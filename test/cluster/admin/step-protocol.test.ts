@@ -3,10 +3,12 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { prepareStepCall, stepRefusalCodes } from '../../../src/admin/steps/step-protocol.js';
 import { stepTable, type NodeStepArguments, type NodeStepName } from '../../../src/admin/steps/step-table.js';
+import { compileConfig } from '../../../src/config/compiled-config.js';
+import { omitUnchangedSpaces } from '../../../src/records/declaration/compile.js';
 import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
-import { describeTooOld } from '../../../src/tarantool/protocol-version.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
+import { compileSettings } from '../../support/compiled.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 
 /* Compares the table of steps with the Lua of a real node. */
@@ -87,16 +89,21 @@ describe('a node', () => {
 
   test('takes the argument of each step, and returns a result that the table parses', async () => {
     const { hash } = cluster.definition.declaration;
-    const plan = await run('release.plan_with_options', {
-      spaces: declareBooks('id:unsigned title:string?'),
-      access: null,
+    const running = await compileConfig(cluster.definition);
+    const { variant, digest } = running.summary;
+    const options = { tests_all: false, settings: {} };
+    const withTitle = compileSettings({ spaces: declareBooks('id:unsigned title:string?') });
+    expect(await run('release.plan', { ...options, declaration: withTitle })).toMatchObject({
+      steps: [{ subject: 'books.title', text: 'add the field' }],
+      running: { spaces: declareBooks('id:unsigned') },
     });
-    expect(plan.steps).toMatchObject([{ subject: 'books.title', text: 'add the field' }]);
-    expect(await run('release.reload')).toMatchObject({ hash });
+    await run('release.reload');
+    expect(await run('upgrade.read')).toEqual([]);
+    await run('upgrade.store', { declarations: [running], current_hash: hash });
+    await run('release.store', running);
     await run('release.wait_for_position', await run('release.wait_for_schema'));
-    expect(await run('release.progress')).toMatchObject({ hash, obstacles: [] });
+    expect(await run('release.progress')).toMatchObject({ variant, obstacles: [] });
     await run('release.announce', { id: 'first', hash });
-    await run('release.erasures');
     const firstPage = { space: 'books', position: 2, type: 'string', after: undefined };
     expect(await run('release.read_values', firstPage)).toEqual({ ids: [], values: [] });
 
@@ -136,22 +143,19 @@ describe('a node', () => {
     expect(await run('undo.apply', undo)).toMatchObject([{ code: 'MOVED', field: [] }]);
     expect(await run('undo.check', undo)).toMatchObject([{ rejection: { code: 'MOVED' } }]);
 
-    const file = { spaces: declareBooks('id:unsigned'), access: { users: ['*:read'] } };
-    expect((await run('release.plan_with_options', file)).obstacles).toEqual([]);
-
-    const variant = String(await lua(`return require('records.releases.active').variant`));
     expect(await run('release.retire_others', { variant, in_use: [] })).toMatchObject({
       silent_gateways: [],
     });
-    const changes = { spaces: { shelves: file.spaces.books }, access: null, unchanged_names: ['books'] };
-    const planOfChanges = await run('release.plan_changes', { ...changes, running_variant: variant });
+    const { books } = declareBooks('id:unsigned');
+    const declaration = omitUnchangedSpaces(compileSettings({ spaces: { books, shelves: books } }), running);
+    const planOfChanges = await run('release.plan', { ...options, declaration, running_digest: digest });
     expect(planOfChanges).toMatchObject({
       steps: [{ subject: 'shelves', text: 'create the space' }],
       warnings: [],
       layouts: [{ name: 'shelves' }],
     });
-    expect(planOfChanges?.current).toBeUndefined();
-    expect(await run('release.plan_changes', { ...changes, running_variant: 'another' })).toBeNull();
+    expect(planOfChanges?.running).toBeUndefined();
+    expect(await run('release.plan', { ...options, declaration, running_digest: 'another' })).toBeNull();
 
     const { dataId } = await run('archive.identify');
     expect(await run('archive.mark', { dataId, archivedUntil: undefined })).toMatchObject({
@@ -179,10 +183,12 @@ describe('a node', () => {
     await run('backup.finish', { id: 'first' });
   });
 
-  test('refuses a step that only commands below the minimum protocol call', async () => {
-    const output = await lua(`return require('records.operator.steps').run('release.plan', ('{}'):hex())`);
+  test('refuses a step that only older commands call', async () => {
+    const output = await lua(
+      `return require('records.operator.steps').run('release.plan_with_options', ('{}'):hex())`,
+    );
     expect(() => prepareStepCall('release.progress').parseOutput(node, String(output))).toThrow(
-      describeTooOld('This command'),
+      'This command is older than the nodes',
     );
   });
 

@@ -1,4 +1,7 @@
 import { execFileSync } from 'node:child_process';
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import {
   type Arbitrary,
   array,
@@ -15,15 +18,24 @@ import {
 import { expect, test } from 'vitest';
 import { parseTarantoolYaml } from '../../../src/config/tarantool-yaml.js';
 import { asObject } from '../../../src/base/json.js';
-import { packageRoot } from '../../../src/base/package-root.js';
 import { fieldKeys } from '../../../src/records/declaration/field-key-definitions.js';
 import { hashDeclaration } from '../../../src/records/declaration/hash.js';
 import { computeVariant } from '../../../src/records/declaration/variant.js';
+import { needs } from '../../support/needs.js';
+import { extractOlderApplication } from '../../support/older-versions.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
-/* Random declarations, which the gateway and Tarantool parse and hash on their own. */
+/* Clusters have stored the hashes that the nodes of 0.11.0 have computed in Lua, so the gateway must get the same for any declaration. */
 
 const tarantool = await findTestTarantool();
+
+/** Returns the lines that a script prints for these texts, with the modules of 0.11.0. */
+function runOnOlderNode(source: string, input: readonly string[]): readonly string[] {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'older-'));
+  const cwd = extractOlderApplication('0.11.0', folder.path);
+  const options = { cwd, input: JSON.stringify(input), encoding: 'utf8' } as const;
+  return execFileSync(tarantool.path, ['-e', source], options).split('\n');
+}
 
 const script = `
 local hash = require('records.declaration.hash')
@@ -114,12 +126,8 @@ const texts = [
   ...(await sample(declaration, { numRuns: 300 })),
 ];
 
-test('Tarantool and the gateway compute the same hash and variant', () => {
-  const hashes = execFileSync(tarantool.path, ['-e', script], {
-    cwd: `${packageRoot}cluster/instances.enabled/employees`,
-    input: JSON.stringify(texts),
-    encoding: 'utf8',
-  }).split('\n');
+test('the hash and the variant are those of 0.11.0', needs('the Git history'), () => {
+  const hashes = runOnOlderNode(script, texts);
   expect(texts.filter((text, index) => variantOnGateway(text) !== hashes[index])).toEqual([]);
 });
 
@@ -139,7 +147,7 @@ function hashWithAccess(text: string): string {
   return hashDeclaration(spaces, access);
 }
 
-test('Tarantool and the gateway compute the same hash with access', async () => {
+test('so is the hash with access', needs('the Git history'), async () => {
   const written = [
     '',
     'null',
@@ -150,11 +158,7 @@ test('Tarantool and the gateway compute the same hash with access', async () => 
     "{roles: {'1': ['*:read'], é: }}",
   ];
   const files = [...written, ...(await sample(mapOf(value), { numRuns: 50 }))].map(withAccess);
-  const hashes = execFileSync(tarantool.path, ['-e', accessScript], {
-    cwd: `${packageRoot}cluster/instances.enabled/employees`,
-    input: JSON.stringify(files),
-    encoding: 'utf8',
-  }).split('\n');
+  const hashes = runOnOlderNode(accessScript, files);
   expect(files.filter((text, index) => hashWithAccess(text) !== hashes[index])).toEqual([]);
 });
 

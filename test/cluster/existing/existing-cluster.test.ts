@@ -2,7 +2,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { type Adjust, spellOutOptions } from '../../../tools/testkit/private-config.js';
-import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
+import { prepareStepCall } from '../../../src/admin/steps/step-protocol.js';
+import { compileSettings } from '../../support/compiled.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { callsTo, existing, fieldsOf } from '../../support/existing-spaces.js';
@@ -48,7 +49,7 @@ const readCatalog = `
 
 /** Edits config.yaml directly: the test kit reads it as a gateway does. */
 async function startNode(adjust: Adjust) {
-  const cluster = await TestCluster.prepare({ names: [node] });
+  const cluster = await TestCluster.prepare({ names: [node], storesDeclaration: 'never' });
   onTestFinished(() => cluster.stop());
   // A node that starts without the roles does not get their options and grants.
   spellOutOptions(cluster.definition.path);
@@ -64,7 +65,7 @@ async function startNode(adjust: Adjust) {
     () => node,
   );
   await waitFor('the node is writable', () => calls.run('return not box.info.ro').catch(() => false));
-  return { ...calls, cluster, edit };
+  return { ...calls, cluster };
 }
 
 async function adoptShop(adjust?: Adjust) {
@@ -79,13 +80,17 @@ async function adoptShop(adjust?: Adjust) {
     );
   await shop.run(createShop);
   const before: string[] = Object(await shop.run(readCatalog));
-  await shop.run(`require('roles.records').apply(...) require('roles.failover').apply()`, { spaces });
+  await shop.run(`require('roles.records').apply() require('roles.failover').apply()`);
   await waitFor('the functions are granted', () =>
     shop.call('replicaset.status').then(
       (status) => !status.awaits_grants,
       () => false,
     ),
   );
+  const installation = { op: 'install', declaration: compileSettings({ spaces }) };
+  expect(await shop.call('records.write', installation)).toEqual({ status: 'ok' });
+  const canServe = `return require('records.releases.refusals').check() == nil`;
+  await waitFor('the node serves rows', () => shop.run(canServe));
   /** Resolves to the new rows of the catalog. */
   const expectUnchanged = async () => {
     const after: string[] = Object(await shop.run(readCatalog));
@@ -99,13 +104,11 @@ test('nothing that exists is changed, nor planned for a release; what is missing
   const { add, expectUnchanged, problems, run } = await adoptShop();
   expect(await add('users', [1, 'Ann'])).toMatchObject({ status: 'ok' });
   expect(await add('notes', [null])).toMatchObject({ rows: [[1]] });
-  const saved = JSON.stringify({ users: { fields: fieldsOf('id:unsigned title:string') } });
-  expect(
-    await run(
-      `return require('records.operator.steps').run('release.plan_with_options', ('{"spaces":%s}'):format(...):hex()):sub(7):fromhex()`,
-      saved,
-    ),
-  ).toContain('"steps":[]');
+  const declaration = compileSettings({
+    spaces: { users: { fields: fieldsOf('id:unsigned title:string') } },
+  });
+  const plan = prepareStepCall('release.plan', { declaration, tests_all: false, settings: {} });
+  expect(plan.parseOutput(node, String(await run(`return ${plan.expression}`)))).toMatchObject({ steps: [] });
   await expectUnchanged();
   expect(await run('return {box.space.users:len(), box.space.requests:len(), employees:get(1)}')).toEqual([
     1,
@@ -151,17 +154,12 @@ test.each<[string, Adjust]>([
   },
 );
 
-test('a node starts with an invalid declaration and serves the rest; a reload cannot add a mistake', async () => {
+test('a node ignores an invalid declaration in its file', async () => {
   const rooms = { fields: fieldsOf('id:unsigned title:int') };
-  const { add, cluster, edit, problems, run } = await startNode(
-    withSettings({ spaces: { rooms, notes: spaces.notes } }),
-  );
-  await waitForSchema(cluster);
-  const message = 'spaces.rooms.fields[1].type: must be integer, not int';
-  expect(await problems()).toEqual([message]);
-  await expect(add('rooms', [1, 'Blue'])).rejects.toMatchObject({ message });
+  const { cluster, run } = await startNode(withSettings({ spaces: { rooms }, changes: 'many' }));
+  await cluster.waitForLeader();
   await run(`require('config'):reload()`);
-  await edit(withSettings({ spaces: { rooms, notes: rooms } }));
-  await expect(run(`require('config'):reload()`)).rejects.toThrow('spaces.notes.fields[1].type');
-  expect(await add('notes', [1])).toMatchObject({ status: 'ok' });
+  expect(await cluster.status(node)).toMatchObject({
+    lacksDeclaration: expect.stringContaining('no declaration'),
+  });
 });

@@ -3,6 +3,7 @@ import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { configWith } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
+import { compileSettings } from '../../support/compiled.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway } from '../../support/gateway.js';
 
@@ -20,7 +21,7 @@ test('a gateway with rules that the nodes have left behind is refused, and not r
   await waitForSchema(cluster());
   const formerFile = await configWith(cluster(), declare({ read: true }).spaces);
   await cluster().reconfigure(withSettings(declare()));
-  await cluster().evaluate('a1', `require('records.operator.release').reload()`);
+  await cluster().storeDeclaration();
   const isComplete = `return #require('records.releases.stored').list() == 1
     and require('records.releases.stored').has(require('records.releases.active').hash)`;
   await waitFor('the leader has completed the change', () => cluster().evaluate('a1', isComplete));
@@ -35,6 +36,25 @@ test('a gateway with rules that the nodes have left behind is refused, and not r
   expect([response.status, await response.json()]).toEqual([503, { status: 'outdated' }]);
 });
 
+/** Stores two declarations and retires the first, in a transaction that is rolled back. Returns the state of the first. */
+const judgeRelease = `local earlier, later = ...
+  local active = require('records.releases.active')
+  local leadership = require('replicaset.leadership')
+  local storage = require('records.releases.storage')
+  local begin, commit, hash = box.begin, leadership.commit, active.hash
+  box.begin()
+  box.begin, leadership.commit, active.hash = function() end, function() end, later.hash
+  local _, state = pcall(function()
+    box.space._schema:delete('records_retired')
+    box.space._schema:delete(storage.LIST_KEY)
+    storage.write({earlier, later}, later.hash)
+    require('records.releases.retired').add_others({})
+    return require('records.releases.retired').list()[1].state
+  end)
+  box.begin, leadership.commit, active.hash = begin, commit, hash
+  box.rollback()
+  return tostring(state)`;
+
 test.each([
   ['a new field', false, declare({}, {}, 'id:unsigned owner:string title:string?')],
   ['an index and a default', false, declare({}, { owner: { index: true, default: 'ann' } })],
@@ -48,8 +68,10 @@ test.each([
   ['a rule of a field', true, declare({}, { owner: { write: false } })],
   ['a preset', true, declare({}, { owner: { default: { claim: 'sub' } } })],
   ['a hidden field', true, declare({}, {}, 'id:unsigned')],
-  ['a hidden space', true, { spaces: {} }],
+  ['a hidden space', true, { spaces: { tags: declare().spaces.notes } }],
 ])('whether %s changes who has access is %s', async (_change, changesAccess, later) => {
-  const compare = `return require('records.releases.access_changes').exist(...)`;
-  expect(await cluster().evaluate('a1', compare, declare(), later)).toBe(changesAccess);
+  const declarations = [declare(), later].map(compileSettings);
+  expect(await cluster().evaluate('a1', judgeRelease, ...declarations)).toBe(
+    changesAccess ? 'refused' : 'harmless',
+  );
 });

@@ -14,7 +14,7 @@ const directories = { cwd: '/', packageRoot };
 export const defaults = parseSettings({}, directories);
 
 /** Returns the largest value that a setting accepts. Its default must be a positive integer. */
-export function findMaxOfSetting(name: 'REQUEST_TIMEOUT_MS'): number {
+export function findMaxOfSetting(name: 'REQUEST_TIMEOUT_MS' | 'POLL_INTERVAL_MS'): number {
   const schema = defineVariables(directories)[name];
   let accepted = schema.parse(undefined);
   let refused = Number.MAX_SAFE_INTEGER;

@@ -137,7 +137,7 @@ const relations: Readonly<Record<string, readonly Relation[]>> = {
   ],
   'polls and connections': [
     ['an idle gateway counts as a user of its declaration', idleIntervalMs, '<', quietMs],
-    ['a gateway with the default POLL_INTERVAL_MS counts as a user of its declaration', defaults.pollIntervalMs, '<', quietMs],
+    ['a gateway with any POLL_INTERVAL_MS counts as a user of its declaration', findMaxOfSetting('POLL_INTERVAL_MS'), '<', quietMs],
     ['a node ends a held poll before it counts as unreachable', nodeMs('status', 'MAX_HOLD_SECONDS'), '<', pollTimeoutMs],
     ['a silent leader is unreachable when its peers start an election', pollTimeoutMs, '=', 4 * heartbeatMs],
     ['a leader that has lost its quorum has been seen to fail', failingAfterMs + defaults.pollIntervalMs, '<=', 2 * heartbeatMs],

@@ -87,12 +87,10 @@ test('a node finds the duplicates of a unique key within one write', async () =>
   expect(await add('users', [3, 'bo'], [4, 'Bø'])).toMatchObject({ code: 'USER_EXISTS' });
 });
 
-test('the gateway and the nodes find such duplicates in rows', async () => {
+test('the gateway finds such duplicates in initial rows', () => {
   const given = { users: { ...users, rows: ['b', 'é', 'a', 'E'].map((login) => [null, login]) } };
   const found = ['spaces.users.rows[3][1]: rows[1] has this value already'];
   expect(parseDeclaration(given).problems).toEqual(found);
-  const parse = `return require('records.declaration.problems').texts((select(2, require('records.declaration.declaration').parse(...))))`;
-  expect(await run(parse, given)).toEqual(found);
 });
 
 test('an existing space without such an index is searched and sorted, and says how to get the index', async () => {

@@ -58,24 +58,17 @@ const orderInLog = `
           local space, tuple = row.BODY and row.BODY.space_id, row.BODY and row.BODY.tuple
           if tuple ~= nil and space == box.space.employees.id then
               table.insert(order, ('employee %d'):format(tuple[1]))
-          elseif tuple ~= nil and space == box.space._func.id and tuple[3]:match('^records%.') then
-              table.insert(order, tuple[3])
+          elseif tuple ~= nil and space == box.space._schema.id and tuple[1] == 'employees_version' then
+              table.insert(order, 'version')
           end
       end
   end
   return order
 `;
 
-test('clients can call the API of a new cluster only when it has its first employees, or theirs would get ids 1 and 2', async () => {
+test('a new cluster has its first employees before the version that admits clients, whose rows would get ids 1 and 2', async () => {
   const leader = await cluster().waitForLeader();
-  expect(await cluster().evaluate(leader, orderInLog)).toEqual([
-    'employee 1',
-    'employee 2',
-    'records.diagnosis',
-    'records.get',
-    'records.pages',
-    'records.write',
-  ]);
+  expect(await cluster().evaluate(leader, orderInLog)).toEqual(['employee 1', 'employee 2', 'version']);
 });
 
 test('every node has the spaces, the indexes that orders and filters need, the functions, and two employees', async () => {

@@ -10,17 +10,16 @@ describe('on a busy host', needs('Tarantool 3'), () => {
     await waitForSchema(cluster());
     // At a start, the role reads spaces before its first yield, which checks the slice. A reload does not, so the test adds a check.
     const applyLate = `local clock = require('clock')
-      local settings = require('config'):get('roles_cfg')['roles.records']
-      local declaration = require('records.declaration.declaration')
-      local parse = declaration.parse
-      declaration.parse = function(...)
+      local activation = require('records.schema.activation')
+      local renew = activation.renew
+      activation.renew = function()
         require('fiber').check_slice()
-        return parse(...)
+        renew()
       end
       require('fiber').set_slice(0.001)
       local loaded_at = clock.monotonic() + 0.2
       while clock.monotonic() < loaded_at do end
-      return (pcall(require('roles.records').apply, settings))`;
+      return (pcall(require('roles.records').apply))`;
     expect(await cluster().evaluate('instance001', applyLate)).toBe(true);
   });
 });

@@ -13,12 +13,10 @@ const script = `
   local types = {}
   for name, entry in pairs(require('records.values.types')) do
       types[name] = {
-          scalars = entry.scalars,
           operatorGroups = require('fun').iter(entry.operators):totable(),
           storedAs = entry.stored_as,
           isUnordered = entry.is_unordered == true,
           numberKind = entry.number_kind,
-          isShardable = entry.is_shardable or nil,
           hasOneEncoding = entry.has_one_encoding,
           isUnhashable = entry.is_unhashable,
       }
@@ -46,12 +44,10 @@ test.each(namedOperators)('the operator $name is complete', ({ name, graphqlName
 
 test.each(Object.entries(fieldTypes))('the field type %s is complete', (name, type) => {
   expect.soft(lua.types[name], 'an entry in records/values/types.lua').toEqual({
-    scalars: expect.arrayContaining([type.scalar.name]),
     operatorGroups: expect.arrayContaining([...type.operators]),
     storedAs: type.storedAs,
     isUnordered: type.isUnordered ?? false,
     numberKind: type.numberKind,
-    isShardable: type.isShardable,
     hasOneEncoding: type.hasOneEncoding,
     isUnhashable: type.isUnhashable,
   });

@@ -12,10 +12,10 @@ import { declarableTypes } from '../../../src/records/declaration/field-key-defi
 import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { writePrivateConfig } from '../../../tools/testkit/private-config.js';
+import { asObject } from '../../../src/base/json.js';
+import { compileSettings } from '../../support/compiled.js';
 import { needs } from '../../support/needs.js';
 import { findTestTarantool } from '../../support/tarantool.js';
-
-/* The nodes and the gateway read the same declaration. Both must report every problem of it at once, in the same words. */
 
 const type = declarableTypes.join(', ');
 const nameRule = 'must have up to 60 letters, digits and single underscores, and begin with a letter';
@@ -680,54 +680,28 @@ const declarations: readonly Story[] = [
   ],
 ];
 
-/** Prints the problems of each declaration. */
-const script = `
-  local declaration = require('records.declaration.declaration')
-  local problems = {}
-  for i, text in ipairs(require('json').decode(os.getenv('DECLARATIONS'))) do
-      local _, mistakes = declaration.parse(require('yaml').decode(text))
-      problems[i] = setmetatable(require('records.declaration.problems').texts(mistakes), {__serialize = 'seq'})
-  end
-  print(require('json').encode(problems))
-  os.exit()
-`;
-
-/** The problems of each declaration, as a node reports them. */
-async function problemsOnNode(texts: readonly string[]): Promise<readonly unknown[]> {
-  const { stdout } = await promisify(execFile)(path, ['-e', script], {
-    cwd: `${packageRoot}cluster/instances.enabled/employees`,
-    env: { DECLARATIONS: JSON.stringify(texts) },
-  });
-  return JSON.parse(stdout);
-}
-
 test(
   'for the times of another program, a node names the version that has them',
   needs('Tarantool 2'),
   async () => {
     const yaml = `rooms: {existing: true, fields: [${id}, {name: since, type: datetime}]}`;
-    expect(await problemsOnNode([yaml])).toEqual([
-      ['spaces.rooms.fields[1].type: datetime in an existing space needs Tarantool 2.10 or later'],
-    ]);
+    const { spaces } = compileSettings({ spaces: asObject(parseTarantoolYaml(yaml).value) });
+    const script = `local _, problems = require('records.declaration.declared_space').load(os.getenv('SPACE'), false)
+      print(require('records.declaration.problems').text(problems[1]))
+      os.exit()`;
+    const { stdout } = await promisify(execFile)(path, ['-e', script], {
+      cwd: `${packageRoot}cluster/instances.enabled/employees`,
+      env: { SPACE: spaces['rooms']?.compiled },
+    });
+    expect(stdout).toBe(
+      'spaces.rooms.fields[1]: datetime in an existing space needs Tarantool 2.10 or later\n',
+    );
   },
 );
 
-describe('the node and the gateway report all problems of a declaration, with their paths', () => {
-  let onNode: readonly unknown[];
-
-  beforeAll(async () => {
-    onNode = await problemsOnNode(declarations.map(([, yaml]) => yaml));
-  });
-
-  test.each(declarations.map(([what, yaml, problems], index) => ({ what, yaml, problems, index })))(
-    '$what',
-    ({ yaml, problems, index }) => {
-      const onGateway = parseDeclaration(parseTarantoolYaml(yaml).value).problems;
-      // Only the gateway adds hints.
-      expect(onGateway.map((problem) => problem.replace(/ \(hint: .*\)/, ''))).toEqual(problems);
-      expect(onNode[index]).toEqual(problems);
-    },
-  );
+test.each(declarations)('all problems are reported with their paths: %s', (_, yaml, problems) => {
+  const found = parseDeclaration(parseTarantoolYaml(yaml).value).problems;
+  expect(found.map((problem) => problem.replace(/ \(hint: .*\)/, ''))).toEqual(problems);
 });
 
 describe('with an invalid declaration, a command exits and lists all problems', () => {

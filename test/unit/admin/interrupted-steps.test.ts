@@ -4,10 +4,12 @@ import { BackupLease, LostLeaseError } from '../../../src/admin/backup/backup-le
 import { systemClock } from '../../../src/base/clock.js';
 import { OperatorError } from '../../../src/base/errors.js';
 import { NodeSteps, type EvaluateOnNode } from '../../../src/admin/node-steps.js';
+import { reloadNodes } from '../../../src/admin/nodes/reload.js';
 import { reportPlanProgress } from '../../../src/admin/release/leader-progress.js';
 import { Release } from '../../../src/admin/release/release.js';
 import { getFirstShard } from '../../../src/shards/shards.js';
 import { NodeError, type NodeErrorCode } from '../../../src/tarantool/errors.js';
+import { compileSettings } from '../../support/compiled.js';
 import { ChangingShards } from '../../support/fakes/changing-shards.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 
@@ -100,9 +102,7 @@ test('a step that stays interrupted fails with the last reason', async () => {
   await expect(impatient.runOnLeader(shard, 'release.announce', announcement)).rejects.toThrow(
     /Failed to write to disk/,
   );
-  await expect(impatient.runWhileReachable('instance002', 'release.reload')).rejects.toThrow(
-    /Failed to write/,
-  );
+  await expect(reloadNodes(nodes, 0)).rejects.toThrow('instance002 does not read its file');
 });
 
 test('a step moves to the next leader while the deposed one is reachable, and does not reply', async () => {
@@ -116,8 +116,9 @@ test('a step moves to the next leader while the deposed one is reachable, and do
 
 const getPosition = (node: string) => ({ id: Number(node.at(-1)), lsn: 10 });
 
+const declaration = compileSettings({ spaces: { notes: { fields: [{ name: 'id', type: 'unsigned' }] } } });
 const progress = {
-  hash,
+  variant: declaration.summary.variant,
   is_ensured: true,
   is_changing: false,
   stage: 2,
@@ -126,6 +127,7 @@ const progress = {
   obstacles: [],
 };
 const plan = {
+  declaration,
   steps: [],
   obstacles: [],
   warnings: [],
@@ -138,12 +140,13 @@ const plan = {
   derivedChanges: [],
   retypedFields: [],
 };
-const timeouts = { absenceMs: 60_000, agreementMs: 60_000, replicationMs: 60_000 };
+const timeouts = { agreementMs: 60_000, replicationMs: 60_000 };
+const beforeStoring = async () => {};
 
 test('a release does not wait for the rows that only a deposed leader had', async () => {
   const caughtUp: string[] = [];
   const { nodes, replicaSet } = setUp(async (node, expression) => {
-    if (expression.includes('release.reload')) return reply({ result: { hash, variant: hash } });
+    if (expression.includes('release.store')) return reply({ result: true });
     if (expression.includes('release.progress'))
       return reply({ result: { ...progress, position: getPosition(node) } });
     if (expression.includes(encode(getPosition('instance002')))) {
@@ -153,8 +156,18 @@ test('a release does not wait for the rows that only a deposed leader had', asyn
     if (replicaSet.view.leader === 'instance001') replicaSet.elect('instance002');
     return reply({ refusal: 'replication takes more than 20 s', code: 'INTERRUPTED' });
   });
-  await new Release({ nodes, hash, plan, timeouts }).begin();
+  await new Release({ nodes, beforeStoring, plan, timeouts }).begin();
   expect(caughtUp).toEqual(['instance001', 'instance002', 'instance003']);
+});
+
+test('a release ends when another one has replaced its declaration', async () => {
+  const { nodes } = setUp(async (node, expression) => {
+    const other = { ...progress, variant: 'another', position: getPosition(node) };
+    return reply({ result: expression.includes('release.store') ? true : other });
+  });
+  await expect(new Release({ nodes, beforeStoring, plan, timeouts }).begin()).rejects.toThrow(
+    'Another release has replaced this one',
+  );
 });
 
 afterEach(() => void vi.useRealTimers());
@@ -171,7 +184,7 @@ function beginLongRelease(
 ) {
   let minutes = 0;
   const { nodes, replicaSet } = setUp(async (node, expression) => {
-    if (expression.includes('release.reload')) return reply({ result: { hash, variant: hash } });
+    if (expression.includes('release.store')) return reply({ result: true });
     if (!expression.includes('release.progress')) return reply({ result: null });
     minutes += 1;
     if (minutes % minutesPerTerm === 0) replicaSet.elect(node);
@@ -179,7 +192,7 @@ function beginLongRelease(
     return reply({ result: { ...progress, ...work, position: getPosition(node) } });
   });
   simulatePauses(nodes, 60_000);
-  return new Release({ nodes, hash, plan, timeouts }).begin(onProgress);
+  return new Release({ nodes, beforeStoring, plan, timeouts }).begin(onProgress);
 }
 
 describe('a stage of a release that takes three hours', () => {
@@ -203,7 +216,7 @@ test.for([
 ])('a release with a slow follower whose data grows: %o', async ({ isTotal, outcome }) => {
   let used = 0;
   const { nodes, replicaSet } = setUp(async (node, expression) => {
-    if (expression.includes('release.reload')) return reply({ result: { hash, variant: hash } });
+    if (expression.includes('release.store')) return reply({ result: true });
     if (expression.includes('release.progress'))
       return reply({ result: { ...progress, position: getPosition(node) } });
     if (node !== 'instance002' || used === 10) return reply({ result: null });
@@ -212,7 +225,7 @@ test.for([
     throw failedCall('TIMEOUT');
   });
   simulatePauses(nodes, 30_000);
-  const release = new Release({ nodes, hash, plan, timeouts: { ...timeouts, isTotal } });
+  const release = new Release({ nodes, beforeStoring, plan, timeouts: { ...timeouts, isTotal } });
   expect(await release.begin().then(() => 'done', String)).toContain(outcome);
 });
 

@@ -110,8 +110,8 @@ describe('settings', () => {
       { HOST: 'http://localhost' },
       'HOST is "http://localhost": use a host name or an address, such as 0.0.0.0',
     ],
-    [{ POLL_INTERVAL_MS: '9' }, 'POLL_INTERVAL_MS is "9": use an integer from 10 to 10000'],
-    [{ POLL_INTERVAL_MS: '1.5' }, 'POLL_INTERVAL_MS is "1.5": use an integer from 10 to 10000'],
+    [{ POLL_INTERVAL_MS: '9' }, 'POLL_INTERVAL_MS is "9": use an integer from 10 to 1000'],
+    [{ POLL_INTERVAL_MS: '1.5' }, 'POLL_INTERVAL_MS is "1.5": use an integer from 10 to 1000'],
     [{ REQUEST_TIMEOUT_MS: '10s' }, 'REQUEST_TIMEOUT_MS is "10s": use an integer from 100 to 600000'],
     [{ MAX_WAITING_REQUESTS: '0' }, 'MAX_WAITING_REQUESTS is "0": use an integer from 1 to 1000000'],
     [{ LOG_LEVEL: 'loud' }, 'LOG_LEVEL is "loud": use one of trace, debug, info, warn, error, fatal, silent'],
@@ -122,9 +122,6 @@ describe('settings', () => {
   test('reject a request timeout that is not greater than the poll interval', () => {
     expect(problemsOf({ REQUEST_TIMEOUT_MS: '500', POLL_INTERVAL_MS: '500' })).toEqual([
       'REQUEST_TIMEOUT_MS is "500": must be greater than POLL_INTERVAL_MS, or requests time out before a new leader is seen',
-    ]);
-    expect(problemsOf({ POLL_INTERVAL_MS: '10000' })).toEqual([
-      'REQUEST_TIMEOUT_MS: must be greater than POLL_INTERVAL_MS, or requests time out before a new leader is seen',
     ]);
   });
 

@@ -43,7 +43,7 @@ describe('npm start prints one error with the fix', () => {
       [
         'Invalid settings:',
         '  - PORT is "http": use an integer from 0 to 65535 (0: any free port)',
-        '  - POLL_INTERVAL_MS is "0": use an integer from 10 to 10000',
+        '  - POLL_INTERVAL_MS is "0": use an integer from 10 to 1000',
       ].join('\n'),
     );
   });

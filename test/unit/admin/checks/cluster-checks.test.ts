@@ -245,7 +245,7 @@ const declaring = (changes: Partial<NonNullable<NodeStatus['declaration']>>) => 
 
 describe('the check of the release', () => {
   const older = { status: { packageVersion: undefined, declaration: undefined } };
-  const fix = 'put the same config.yaml on the hosts, and run employee-gateway release';
+  const fix = 'put the same config.yaml on the hosts of the gateways, and run employee-gateway release';
 
   test('shows the version and the hash, and nothing for older nodes', () => {
     expect(runChecks(releaseChecks, facts({ [third]: failure('TIMEOUT') }))).toMatchObject([

@@ -356,6 +356,15 @@ local function give_requests_head_start()
     head_start_term = leadership.term()
 end
 
+-- Returns false while the cluster has no declaration, or while a new shard waits for the others.
+local function prepare_cluster()
+    if not stored.is_followed() then
+        return false
+    end
+    upgrades.run()
+    return shard.join() or buckets.is_undivided()
+end
+
 -- Brings the schema up to date, on a writable leader. Raises Tarantool's errors. Returns false while a space has a problem, or while
 -- the leader waits for a declaration or for the other shards. The other spaces are still served.
 function schema.ensure(function_names, ensure_again)
@@ -368,14 +377,9 @@ function schema.ensure(function_names, ensure_again)
         return false
     end
     wait_for_first_joins()
-    -- A gateway needs these to install the first declaration.
-    ensure_functions(function_names)
-    if not stored.is_followed() then
-        return false
-    end
-    upgrades.run()
-    if not shard.join() and not buckets.is_undivided() then
-        -- The status says what this shard waits for.
+    if not prepare_cluster() then
+        -- The status says what the leader waits for, and a gateway can install the first declaration.
+        ensure_functions(function_names)
         return false
     end
     public_role.revoke_public_privileges(spaces.parsed)
@@ -383,6 +387,7 @@ function schema.ensure(function_names, ensure_again)
     outcomes.ensure()
     task_storage.ensure()
     give_requests_head_start()
+    ensure_functions(function_names)
     -- Removing rows can have resolved a problem. Otherwise the catalog stays, because the first requests would wait for a new one.
     if schema.is_changing() or #spaces.problems() > 0 or next(spaces.differences()) ~= nil then
         spaces.recheck()
