@@ -6,7 +6,7 @@ import { type CheckVerdict, type DeploymentCheck, error, ok, warning } from './f
 
 /** More skew is a warning: the gateway does not read from a replica that seems to lag by more than this time. */
 const skewWarningMs = 1_000;
-/** More skew is an error: a starting node that seems to lag by more than this time (`replication.sync_lag`) stays out of elections. */
+/** More skew is an error: with Tarantool's own default of `replication.sync_lag`, a starting node then stays out of elections. */
 const skewErrorMs = 10_000;
 /** A clock that has been corrected can step again, so its step is reported for a while. */
 const stepMemorySeconds = 3_600;

@@ -14,7 +14,7 @@ import { findDerivedNameProblem } from './stored-fields.js';
 
 /*
  * Parses the constraints of a space in config.yaml: `immutable`, `transitions`, `same`, `scale` and `tree` of its fields, and its `checks`. The
- * nodes build the same constraints in constraints/compilation.lua, and rely on the validation here.
+ * nodes get them from compile-checks.ts.
  */
 
 const maxChecks = 100;

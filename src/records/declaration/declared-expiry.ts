@@ -3,8 +3,7 @@ import type { Space, SpaceField } from '../model/space.js';
 import type { ReportProblem } from './declared-entries.js';
 
 /*
- * Checks the key `expires` of a space, which names the field with the time of a row's removal. The nodes have the same checks in
- * declaration/declared_expiry.lua.
+ * Checks the key `expires` of a space, which names the field with the time of a row's removal.
  */
 
 type PartialSpace = Pick<Space, 'name' | 'isReadOnly' | 'fields'>;

@@ -3,8 +3,7 @@ import { isId, type NonEmptyFields, type Space, type SpaceField } from '../model
 import { toEnumMemberName } from '../values/enum-type.js';
 
 /*
- * A string field that lists its `values` in config.yaml becomes a GraphQL enum. This file checks the values and names the enums. The
- * nodes make the same checks in declaration/declared_values.lua.
+ * A string field that lists its `values` in config.yaml becomes a GraphQL enum. This file checks the values and names the enums.
  */
 
 /** The most values of one enum: enough for all countries or currencies. */

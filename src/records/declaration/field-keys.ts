@@ -87,7 +87,7 @@ const needsClientIds = (key: string): boolean =>
 /** Returns why a declared key is invalid, or null. `field` was built from `keys`, with defaults in place of invalid values. */
 type KeyCheck = (field: SpaceField, keys: DeclaredFieldKeys, space: SpaceOutline) => string | null;
 
-/** The checks by YAML key, in the order in which the nodes report them (declared_field.lua). */
+/** The checks by YAML key, in the order in which they are reported. */
 const keyChecks: Partial<Record<keyof DeclaredFieldKeys, KeyCheck>> = {
   multiline: ({ isMultiline, type }) => (isMultiline && type !== 'string' ? 'is for strings only' : null),
   trim: ({ type }) => (type === 'string' ? null : 'is for strings only'),

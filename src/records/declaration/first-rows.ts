@@ -6,8 +6,7 @@ import type { StoredValue } from '../values/stored-value.js';
 import type { ReportProblem } from './declared-entries.js';
 
 /*
- * The first rows of a space are its seed data: `rows` in config.yaml. This file checks them for duplicates and cycles. The nodes also check
- * for duplicates, in declaration/first_rows.lua.
+ * The first rows of a space are its seed data: `rows` in config.yaml. This file checks them for duplicates and cycles.
  */
 
 type RowValues = readonly StoredValue[];

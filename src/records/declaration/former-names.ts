@@ -5,8 +5,7 @@ import { identifierRule, isIdentifier, type DeclaredMap, type ReportProblem } fr
 import { parseSpace, type ParsedSpace } from './declared-space.js';
 
 /*
- * Handles the names that spaces and their fields had earlier: `renamed_from` and `removed` in config.yaml. The nodes make the same checks
- * in declaration/former_names.lua.
+ * Handles the names that spaces and their fields had earlier: `renamed_from` and `removed` in config.yaml.
  */
 
 /** Returns a function that reserves a former name, and reports a name that is invalid or already taken. */

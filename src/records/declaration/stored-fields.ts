@@ -4,7 +4,6 @@ import { findFieldPositions } from './space-outline.js';
 
 /**
  * Returns the problem of a list that needs stored fields but names a derived field, or null. `space` is the YAML of the space.
- * declaration/declared_space.lua has the same message.
  */
 export function findDerivedNameProblem(names: unknown, space: DeclaredMap): string | null {
   const derived = asObject(space['derived']);

@@ -5,8 +5,7 @@ import { jsonScalar } from '../values/json.js';
 import { base64Scalar } from '../values/scalars.js';
 
 /*
- * Derives the GraphQL names of declared spaces, and resolves conflicts between names. The Tarantool nodes check the same names in
- * declaration/names.lua.
+ * Derives the GraphQL names of declared spaces, and resolves conflicts between names.
  */
 
 /** `userID`, `User_Id` and `USER_ID` -> `user_id`. All GraphQL names derive from this form. */

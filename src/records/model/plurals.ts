@@ -6,7 +6,6 @@
 /**
  * Pairs of a plural ending and its singular; the first match is used. `^` marks the start of a word. A plural is deliberately
  * missing if the naive rules already derive a valid English word from it: `leaves` stays `leave`, and does not become `leaf`.
- * declaration/names.lua has the same list.
  */
 const endings = `
   people person  children child  women woman  ^men man  smen sman  ^mice mouse  ^geese goose  ^feet foot  ^teeth tooth

@@ -35,7 +35,6 @@ const run = (chunk: string) =>
      ${chunk}`,
   );
 const addNote = () => run(`notes:auto_increment({'new'})`);
-const reload = () => run(`require('config'):reload()`);
 
 async function restart(): Promise<void> {
   await cluster().kill(node);
@@ -103,8 +102,8 @@ test('a subscription to a dropped space ends', async () => {
 });
 
 test.each([
-  ['restart', restart],
-  ['reload', reload],
+  ['start', restart],
+  ['release', () => cluster().storeDeclaration()],
 ])('a %s with `changes: false` ends subscriptions, and their cursors stay expired', async (_, apply) => {
   const live = await followNotes();
   await cluster().reconfigure(withTextSpaces(['notes'], false));

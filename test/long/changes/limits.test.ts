@@ -21,7 +21,7 @@ const waitUntil = (condition: string) => waitFor(condition, () => run(`return ${
 
 async function setLimits(limits: object): Promise<void> {
   await cluster().reconfigure(withTextSpaces(names, limits));
-  await run(`require('config'):reload()`);
+  await cluster().storeDeclaration();
 }
 
 test('the cursor of the oldest entry is valid, and the one before it has expired', async () => {

@@ -48,7 +48,7 @@ test('a change that the log has lost reaches the result', async () => {
 
 test('bursts that overrun a small log are no error', async () => {
   await cluster().reconfigure(withTextSpaces(['notes'], { max_rows: 10 }));
-  await run(`require('config'):reload()`);
+  await cluster().storeDeclaration();
   const live = liveNote(1);
   for (const text of ['a', 'b', 'c']) {
     await write(1, text);

@@ -60,9 +60,6 @@ const waitForIds = (space: string, ids: readonly number[]) =>
 const command = (line: string) => runCommand(cluster(), line);
 const declare = (changed: object) =>
   cluster().reconfigure(withSettings({ spaces: { ...spaces, ...changed } }));
-async function reloadNodes(names: readonly string[]): Promise<void> {
-  for (const name of names) await cluster().evaluate(name, "require('config'):reload()");
-}
 
 beforeAll(async () => {
   await writeOperations(cluster().definition.path, operations);
@@ -228,7 +225,7 @@ test('a new expires is counted by plan, and removes nothing if its release is ro
   expect(output).toContain('on_remove also removes or changes the referring rows in bids');
 
   // The gateway keeps the former file, so the release is not complete.
-  await reloadNodes(cluster().names);
+  await cluster().storeDeclaration();
   await waitFor('the index is built', () => lua('return box.space.offers.index["until"] ~= nil'), patience);
   await gateway.ask(`mutation { addHold(input: { id: 500, until: "${past}" }) { bookmark } }`);
   await lua(removeDue);
@@ -236,10 +233,10 @@ test('a new expires is counted by plan, and removes nothing if its release is ro
     [1, 2, 3],
     [2, 3],
   ]);
-  expect((await command('check')).output).toContain('no row of offers expires: not all nodes and gateways');
+  expect((await command('check')).output).toContain('no row of offers expires: not all gateways');
 
   await declare({});
-  await reloadNodes(cluster().names);
+  await cluster().storeDeclaration();
   await lua(removeDue);
   expect(await listIds('offers')).toEqual([1, 2, 3]);
 });
@@ -261,12 +258,12 @@ test('plan names an expires that ends, and counts the due rows if it moves to an
 test('an expires that moves to another field removes nothing before its release is complete', async () => {
   // The gateway keeps the former file.
   await declare(movedExpires);
-  await reloadNodes(cluster().names);
+  await cluster().storeDeclaration();
   await waitFor('the index is built', () => lua('return box.space.passes.index.used_at ~= nil'), patience);
   await lua(removeDue);
 
   await declare({});
-  await reloadNodes(cluster().names);
+  await cluster().storeDeclaration();
   expect(await listIds('passes')).toEqual([1, 2, 3]);
 });
 

@@ -89,10 +89,10 @@ test('a field is added with a typo, corrected and removed, and no request fails'
   expect(await (await fetch(`${place.url}/schema.graphql`)).text()).not.toMatch(/author:|employee/i);
 });
 
-/** Counts the parsed declarations, and those that a node receives: by a reload, or for a plan. */
-const countDeclarations = `
+/** Counts the spaces that a node loads, and the reloads of its file. */
+const countWork = `
   require('records.catalog.spaces').other_declarations()
-  local counts = {parsed = 0, received = 0}
+  local counts = {loaded = 0, reloads = 0}
   rawset(_G, 'counts', counts)
   local function count(key, module, name)
     local original = module[name]
@@ -101,20 +101,18 @@ const countDeclarations = `
       return original(...)
     end
   end
-  count('parsed', require('records.declaration.declaration'), 'parse')
-  count('received', require('records.catalog.spaces'), 'configure')
-  count('received', require('records.operator.release'), 'plan_changes')`.replaceAll('\n', ' ');
+  count('loaded', require('records.declaration.declared_space'), 'load')
+  count('reloads', require('config'), 'reload')`.replaceAll('\n', ' ');
 
-test('a node parses a saved declaration once, and does not parse the previous declaration again', async ({
-  signal,
-}) => {
+test('for a save, a node loads only the changed space, and not its file', async ({ signal }) => {
   const evaluate = createConsoleEvaluator(place.dataDir);
   await accept(() => declareBooks(place, optionalText('series')));
-  for (const node of nodes) await evaluate(node, countDeclarations, signal);
+  for (const node of nodes) await evaluate(node, countWork, signal);
 
   await accept(() => declareBooks(place, optionalText('volume')));
-  for (const node of nodes)
-    expect(await evaluate(node, 'counts.parsed <= counts.received', signal)).toContain('- true');
+  // The leader can load the space for the plan too.
+  const isLittle = 'counts.loaded >= 1 and counts.loaded <= 2 and counts.reloads == 0';
+  for (const node of nodes) expect(await evaluate(node, isLittle, signal)).toContain('- true');
 });
 
 const declareShelves = (...others: readonly object[]) =>
@@ -261,14 +259,14 @@ test('a node that is frozen during a save follows when it resumes', async () => 
   await untilAllNodesServe('genre');
 });
 
-test('a save while a node is down says so, and does not doubt its version', async () => {
+test('a save while a node is down is complete, and does not doubt its version', async () => {
   const [pid] = await followerPids();
   process.kill(Number(pid), 'SIGKILL');
   await launched.waitForOutput(new RegExp(`process ${pid}\\) was ended`));
   const output = await outputAfter(launched, () =>
     declareBooks(place, { ...optionalText('code'), lowercase: true }),
   );
-  expect(output).toMatch(/instance00\d is down: it gets this change when it runs again/);
+  expect(output).not.toContain('Not done yet');
   expect(output).not.toContain('version');
   launched.signal('SIGUSR2');
   await untilAllNodesServe('code');

@@ -45,7 +45,7 @@ test('violating rows prevent a release, but stay after a reload, and are reporte
   expect(output).toContain('build the index code__deleted_at');
   expect(output).toMatch(/match its condition, but rows 1 and 2 have equal values; first correct/);
 
-  for (const name of cluster().running) await cluster().evaluate(name, `require('config'):reload()`);
+  await cluster().storeDeclaration();
   expect(await release(plans(isLive))).toContain('rows 1 and 2 have equal values');
   expect(await findCode(add('code: "a"'))).toBe('PLAN_EXISTS');
   expect(await findCode(update('id: 2, isDraft: true'))).toBe('OK');

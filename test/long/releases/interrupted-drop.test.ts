@@ -7,7 +7,7 @@ import { fieldsOf } from '../../support/existing-spaces.js';
 import { needs } from '../../support/needs.js';
 import { patience, useProject } from './project.js';
 
-/* `removed_spaces` with a node that is down, a rollback, a failover and an archive. Each test continues the one before. */
+/* `removed_spaces` with a rollback, a failover and an archive. Each test continues the one before. */
 
 const space = { fields: fieldsOf('id:unsigned text:string'), rows: [{ id: 1, text: 'First' }] };
 const { cluster, command, lua, release, save } = useProject(
@@ -17,7 +17,6 @@ const { cluster, command, lua, release, save } = useProject(
 
 const saveRemoval = (...others: string[]) =>
   save({ faxes: undefined }, { removed_spaces: ['faxes', ...others] });
-const reload = `require('records.operator.release').reload()`;
 const isStored = 'return box.space.faxes ~= nil';
 
 async function runEverywhere(chunk: string): Promise<void> {
@@ -35,7 +34,7 @@ async function holdDrop(): Promise<void> {
       while latch.is_held do require('fiber').sleep(0.01) end
     end`);
   await saveRemoval();
-  await runEverywhere(reload);
+  await cluster().storeDeclaration();
   await lua(
     `require('records.releases.stored').announce({id = require('uuid').str(), hash = ...})`,
     cluster().definition.declaration.hash,
@@ -43,24 +42,9 @@ async function holdDrop(): Promise<void> {
   await waitFor('the copies are erased', () => lua('return latch.is_reached == true'), patience);
 }
 
-test('a space stays while a node lacks the file', async () => {
-  const leader = await cluster().waitForLeader();
-  const follower = cluster().names.find((name) => name !== leader) ?? '';
-  await cluster().kill(follower);
-  await saveRemoval();
-  expect(await command('release --timeout 5')).toEqual({
-    code: 1,
-    output: expect.stringContaining('Not done yet: faxes: drop the space'),
-  });
-  expect(await lua(isStored)).toBe(true);
-  await save({});
-  await cluster().restart(follower);
-  await release({});
-});
-
 test('a leader that gets a refused entry without a plan reports it', async () => {
   await saveRemoval('requests');
-  await runEverywhere(reload);
+  await cluster().storeDeclaration();
   const progress = `return require('json').encode(require('records.operator.release').progress().obstacles)`;
   await waitFor(
     'it is reported',
@@ -74,7 +58,7 @@ test('the former file keeps the rows of a space that is not dropped yet', async 
   await holdDrop();
   await lua(`box.space.faxes:insert({2, 'Second'})`);
   await save({});
-  await runEverywhere(reload);
+  await cluster().storeDeclaration();
   await runEverywhere('latch.is_held = false');
   await release({});
   expect(await lua('return box.space.faxes:len()')).toBe(2);

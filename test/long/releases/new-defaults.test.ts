@@ -72,7 +72,7 @@ test('indexes and unique keys count a row with null as one with the released def
 
 test('a null from a gateway with the former file counts as the default at once', async () => {
   await save({ lockers: declare(unique, withDefault) });
-  await lua(`require('config'):reload()`);
+  await cluster().storeDeclaration();
   await waitForSchema(cluster());
   const upsert = `mutation { upsertLocker(input: { id: 3, code: "c", team: null }) { bookmark } }`;
   await send(add('Locker', 'id: 1, code: "a"'));

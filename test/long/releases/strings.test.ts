@@ -132,22 +132,13 @@ test('after the key is removed, upper case is stored again; and undo does not br
   });
 });
 
-test('a release of only an empty default needs the file on the hosts, and reaches gateways and backups', async () => {
-  const newPath = join(cluster().directory, 'new.yaml');
-  await save(declareNotes({ default: '' }));
-  await copyFile(cluster().definition.path, newPath);
-  await save(declareNotes());
-  expect(await run(['release'], { CLUSTER_CONFIG: newPath })).toEqual({
-    code: 1,
-    output: expect.stringContaining('put this config.yaml on its host'),
-  });
-
+test('a release of only an empty default reaches gateways and backups', async () => {
   await release(declareNotes({ default: '' }));
   expect(await send('mutation { addNote(input: { id: 1 }) { note { text } } }')).toEqual({
     addNote: { note: { text: '' } },
   });
   // Backups have the stored declaration, and it serves this gateway during the next release.
-  const readStoredDefault = `local hash = require('records.releases.active').hash
-    return require('records.releases.stored').read(hash).notes.fields[2].default`;
+  const readStoredDefault = `local current = require('records.releases.stored').find_current()
+    return require('records.releases.storage').read_source(current).spaces.notes.fields[2].default`;
   expect(await lua(readStoredDefault)).toBe('');
 });

@@ -106,9 +106,9 @@ test('a default is refused if it would make rows equal in a unique key, or refer
   expect(output).toContain('rack_id of rows 1 and 2 refers to no row of racks');
 });
 
-test('duplicates in a key that the nodes have loaded by themselves stop no release, which still tells of them', async () => {
+test('duplicates in a key that is stored already stop no release, which still tells of them', async () => {
   await save(unique);
-  await lua(`require('config'):reload()`);
+  await cluster().storeDeclaration();
   expect(await release(unique)).toMatch(/^Released \w+, but the spaces do not match the file/m);
 });
 
@@ -127,7 +127,7 @@ test('a plan announces the rebuild once the duplicates are corrected', needs('Ta
 test('a reference that gets another target protects that target at once, and cascades only from it', async () => {
   const keys = { place_id: { references: 'racks', on_remove: 'cascade' } };
   await save({ boxes: { fields: fieldsOf('id:unsigned place_id:unsigned', keys) } });
-  await lua(`require('config'):reload()`);
+  await cluster().storeDeclaration();
   // The gateway of the project keeps the former file, so the former reference stays stored.
   const gateway = await startGateway(cluster());
   onTestFinished(() => gateway.stop());

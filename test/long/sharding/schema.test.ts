@@ -38,9 +38,10 @@ const configuration =
     if (sharding) withSharding({ bucket_count: bucketCount, rebalancer_mode: 'off', ...sharding })(config);
   };
 
-async function reload(adjust: Adjust, names = cluster.nodes.names): Promise<void> {
+async function release(adjust: Adjust, names = cluster.nodes.names): Promise<void> {
   await cluster.nodes.reconfigure(adjust);
   for (const name of names) await cluster.nodes.evaluate(name, "require('config'):reload()");
+  await cluster.nodes.storeDeclaration(names.map(shardOf));
 }
 
 async function restart(adjust: Adjust, names = ['b1']): Promise<void> {
@@ -113,7 +114,7 @@ test('a new shard creates neither buckets nor first rows, and stores later field
   await eventually(() => bucketsOn('a1')).toMatchObject({ preparing: null });
   expect(await bucketsOn('a1')).toMatchObject({ readable: '', target: 15 });
   expect([await stored('a1'), await stored('a1', 'notes')]).toEqual([[], []]);
-  await reload(configuration({ orders: extended }), ['b1']);
+  await release(configuration({ orders: extended }), ['b1']);
   await nodes.kill('a1');
   await nodes.wipe('a1');
   await nodes.restart('a1');
@@ -141,7 +142,7 @@ test('a later field is written, read and sorted on all shards', async () => {
 
 test('a later reference is not reported for a row on another shard', async () => {
   const parent = { ...fields[1], references: 'orders' };
-  await reload(configuration({ orders: { ...orders, fields: [id, parent, state] } }));
+  await release(configuration({ orders: { ...orders, fields: [id, parent, state] } }));
   await waitForSchema(cluster.nodes);
   expect(await problemsOn('a1')).toEqual([]);
   expect(await problemsOn('b1')).toEqual(['parent_id of row 3 refers to no row of orders']);
@@ -157,7 +158,7 @@ test.each([
     'needs all buckets',
   ],
 ])('a sharding key that is %s is a problem, and no bucket leaves', async (_, spaces, problem) => {
-  await reload(configuration(spaces), ['b1']);
+  await release(configuration(spaces), ['b1']);
   await waitForSchema(cluster.nodes, { replicaSets: ['shard-b'] });
   expect(await problemsOn('b1')).toEqual([expect.stringContaining(problem)]);
   expect(await cluster.trySending(2, 'shard-a')).toContain('Bucket 2 cannot move now');
@@ -165,10 +166,10 @@ test.each([
 
 test('the first rows of a later space are inserted on their shards', async () => {
   const items = { fields: [id], sharding_key: ['id'], rows: [[null], [null]] };
-  await reload(configuration({ orders: extended, items }), ['a1']);
+  await release(configuration({ orders: extended, items }), ['a1']);
   // It waits for the home shard.
   expect(await problemsOn('a1')).toEqual([]);
-  await reload(configuration({ orders: extended, items }), ['b1']);
+  await release(configuration({ orders: extended, items }), ['b1']);
   await eventually(async () => [await stored('b1', 'items'), await stored('a1', 'items')]).toEqual([
     [[1, 2]],
     [[2, 3]],
@@ -193,7 +194,7 @@ test('no bucket leaves while a space of another program has the index of vshard,
   const conflict = 'the rows of tiles by the index bucket_id, but the space has no sharding_key';
   expect(await cluster.trySending(2, 'shard-a')).toContain(conflict);
   const tiles = { existing: true, fields: [id, { name: 'bucket_id', type: 'unsigned' }] };
-  await reload(configuration({ ...sharded, blobs, tiles }));
+  await release(configuration({ ...sharded, blobs, tiles }));
   expect(await cluster.trySending(2, 'shard-a')).toContain(conflict);
   await onHome("box.space.tiles.index.bucket_id:rename('by_bucket')");
   await eventually(() => preparingOn('b1')).toBeNull();
@@ -203,7 +204,7 @@ test('no bucket leaves while a space of another program has the index of vshard,
 
 test('the rows of a space with a field bucket_id stay, also those of a bucket that has just left', async () => {
   const finish = await cluster.pauseMove(5, 'shard-a', 'arrived');
-  await reload(configuration({ ...sharded, files }));
+  await release(configuration({ ...sharded, files }));
   await waitForSchema(cluster.nodes);
   await onHome('box.space.files:insert({8, 5}) box.space.files:insert({9, 2})');
   await onHome('vshard.storage.internal.errinj.ERRINJ_BUCKET_GC_PAUSE = false');
@@ -224,7 +225,7 @@ test('the rows of a space with a field bucket_id stay, also those of a bucket th
 });
 
 test('the weight 0 drains a shard', async () => {
-  await reload((config) => {
+  await release((config) => {
     configuration(sharded, { rebalancer_mode: 'auto', shard_index: 'shard' })(config);
     Object(config['groups']).group001.replicasets['shard-a'].sharding = { weight: 0 };
   });

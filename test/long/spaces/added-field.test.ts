@@ -13,7 +13,7 @@ const departments = {
   rows: [[1, 'Research']],
 };
 
-/* Fields are added to a cluster with data, node by node. The tests build on each other. */
+/* Fields are added to a cluster with data, beside a gateway with the former file. The tests build on each other. */
 
 const cluster = useCluster({
   adjust: (config) => {
@@ -89,9 +89,9 @@ const roe = { ...jane, name: 'Jane Roe', email, level: 2, badge };
 const ada = { ...john, id: '3', name: 'Ada' };
 const outdated = { codes: ['NODE_OUTDATED'] };
 
-test('a leader that does not know the fields refuses a request with them, and serves all others', async () => {
+test('before the release, a leader that has restarted with the file refuses a request with its fields, and serves all others', async () => {
   await restart(second);
-  await transferTo(first);
+  await transferTo(second);
   await expect(update({ id: 1, email: 'john@example.org' })).rejects.toMatchObject(outdated);
   await expect(update({ id: 1, name: 'X', expected: { level: 3 } })).rejects.toMatchObject(outdated);
   await expect(employees({ filter: { email: { isNull: true } } })).rejects.toMatchObject(outdated);
@@ -100,8 +100,8 @@ test('a leader that does not know the fields refuses a request with them, and se
   expect(await update({ id: 1, name: 'John Doe' })).toEqual({ updateEmployee: { employee: john } });
 });
 
-test('the first leader that knows the fields adds them: they are stored, filtered, ordered and unique', async () => {
-  await transferTo(second);
+test('the leader adds the released fields: they are stored, filtered, ordered and unique', async () => {
+  await cluster().storeDeclaration();
   await waitForSchema(cluster());
   await waitFor('the fields are there', () => employees({ orderBy: { field: 'LEVEL' } }).catch(() => null));
   // Rows that are older than the fields have their defaults, in filters and orders, too.
@@ -119,7 +119,7 @@ test('the first leader that knows the fields adds them: they are stored, filtere
   expect(await employees({ orderBy: { field: 'EMAIL', direction: 'DESC' } })).toEqual([changed, john]);
 });
 
-test('a leader with the old file serves the new gateway by the stored declaration, and keeps the fields for the old', async () => {
+test('a leader with the old file serves the new gateway, and keeps the fields for the old', async () => {
   await transferTo(third);
   expect(await update({ id: 2, email })).toMatchObject({ updateEmployee: { employee: { email } } });
   const removed = old.ask('mutation { removeDepartment(input: {id: 1}) { department { id } } }');

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { declareManySpaces } from '../../../tools/testkit/many-spaces.js';
-import { sectionOf, type Adjust } from '../../../tools/testkit/private-config.js';
+import type { Adjust } from '../../../tools/testkit/private-config.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { useCluster } from '../../support/cluster.js';
 import { needs } from '../../support/needs.js';
 import { operate } from '../../support/processes/commands.js';
 
-/* What the module `config` of Tarantool 3 shows to other Lua code on a node. */
+/* A node ignores the spaces in its file, and Tarantool 3 would take seconds to process many of them. */
 
 const small = declareManySpaces({ spaceCount: 2, fieldCount: 8 });
 const large = declareManySpaces({ spaceCount: 20, fieldCount: 8 });
@@ -21,48 +21,20 @@ describe('the module config', needs('Tarantool 3'), () => {
     await lua('config:reload()');
   }
 
-  /** Resolves to the spaces that each method shows. */
-  const readSpaces = () =>
-    lua(`
-      local path = {'roles_cfg', 'roles.records', 'spaces'}
-      local function pick(scope) return scope.roles_cfg['roles.records'].spaces end
-      return {
-        own = config:get(path),
-        by_name = config:get(path, {instance = 'a1'}),
-        by_string = config:get('roles_cfg', {instance = 'a1'})['roles.records'].spaces,
-        whole = pick(config:get('', {instance = 'a1'})),
-        cluster = pick(config:cluster_config()),
-      }`);
+  const hasSpaces = () => lua(`return config:get('roles_cfg')['roles.records'].spaces ~= nil`);
 
-  async function expectSpacesOf(adjust: Adjust): Promise<void> {
-    const config = { roles_cfg: { 'roles.records': {} } };
-    adjust(config);
-    const { spaces } = sectionOf(config, 'roles_cfg', 'roles.records');
-    expect(await readSpaces()).toEqual({
-      own: spaces,
-      by_name: spaces,
-      by_string: spaces,
-      whole: spaces,
-      cluster: spaces,
-    });
-  }
-
-  test('shows a small declaration, and keeps its private method', async () => {
-    await expectSpacesOf(small);
-    expect(await isReplaced()).toBe(false);
+  test('keeps its private method for a small declaration', async () => {
+    expect([await isReplaced(), await hasSpaces()]).toEqual([false, true]);
   });
 
-  test('shows a large declaration after a reload and after a restart', async () => {
+  test('gets no large declaration, at a reload or a restart', async () => {
     await reload(large);
-    await expectSpacesOf(large);
-    expect(await isReplaced()).toBe(true);
+    expect([await isReplaced(), await hasSpaces()]).toEqual([true, false]);
 
-    await waitForSchema(cluster());
     await cluster().kill('a1');
     await cluster().restart('a1');
     await cluster().waitForLeader();
-    await expectSpacesOf(large);
-    expect(await isReplaced()).toBe(true);
+    expect([await isReplaced(), await hasSpaces()]).toEqual([true, false]);
   });
 
   test('check warns only if the method is replaced on an untested version', async () => {
@@ -77,23 +49,8 @@ describe('the module config', needs('Tarantool 3'), () => {
     expect(hasWarning).toBe(await isReplaced());
   });
 
-  test('merges a space that an inner scope overrides, and fills in variables', async () => {
-    await reload((config) => {
-      large(config);
-      const spaces = ['roles_cfg', 'roles.records', 'spaces'] as const;
-      sectionOf(config, ...spaces, 'ac_records')['description'] = 'On {{ instance_name }}';
-      const [group = ''] = Object.keys(sectionOf(config, 'groups'));
-      const settings = structuredClone(sectionOf(config, 'roles_cfg', 'roles.records'));
-      sectionOf(settings, 'spaces', 'ab_records')['description'] = 'Inner';
-      sectionOf(config, 'groups', group)['roles_cfg'] = { 'roles.records': settings };
-    });
-    const merged = { ab_records: { description: 'Inner' }, ac_records: { description: 'On a1' } };
-    expect(await readSpaces()).toMatchObject({ own: merged, by_name: merged });
-  });
-
   test('gets its private method back for a small declaration', async () => {
     await reload(small);
-    await expectSpacesOf(small);
-    expect(await isReplaced()).toBe(false);
+    expect([await isReplaced(), await hasSpaces()]).toEqual([false, true]);
   });
 });

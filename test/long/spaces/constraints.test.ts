@@ -213,25 +213,11 @@ test('set_null clears the reference of a row that violates a later check of anot
   expect(await send('{ shift(id: 1) { crewId hours } }')).toEqual({ shift: { crewId: null, hours: 12 } });
 });
 
-test('a node allows a transition from a YAML key that is a number', async () => {
-  // Gateways and commands refuse such a key, so only the node reads this file.
-  const { path } = cluster().definition;
-  await writeFile(path, (await readFile(path, 'utf8')).replace('"20":', '10:'));
-  onTestFinished(() => save({}));
-  await lua("require('config'):reload()");
-  await waitForSchema(cluster());
-
-  const { write } = callsTo(cluster, () => 'instance001');
-  const moveTo = (value: string) => write('update', 'grades', { id: 1, changes: { level: value } });
-  expect(await moveTo('20')).toMatchObject({ code: 'CONSTRAINT_VIOLATED' });
-  expect(await moveTo('30')).toMatchObject({ rows: [[1, '30']] });
-});
-
 test('a node evaluates random checks as SQL does', async () => {
   const evaluateOnNode = `
-    local checks, rows = ...
+    local compiled, rows = ...
     local space = table.copy(require('records.catalog.spaces').catalog():find('samples'))
-    space.entry = {checks = {sample = checks}, fields = space.entry.fields}
+    space.declared_constraints = require('json').decode(compiled).declared_constraints
     local check = require('records.constraints.compilation').compile_checks(space)[1]
     return require('fun').map(function(row) return check.is_violated(row) end, rows):totable()`;
 
@@ -239,7 +225,10 @@ test('a node evaluates random checks as SQL does', async () => {
     fc.property(checkArbitrary, fc.array(rowArbitrary, { minLength: 10 }), async (check, rows) => {
       const tuples = rows.map((row) => sampleFields.map(({ name }) => row[name] ?? null));
       const expected = rows.map((row) => evaluateCheck(check, row) === false);
-      expect(await lua(evaluateOnNode, check, tuples)).toEqual(expected);
+      const { spaces } = compileSettings({
+        spaces: { samples: { fields: sampleFields, checks: { sample: check } } },
+      });
+      expect(await lua(evaluateOnNode, spaces['samples']?.compiled, tuples)).toEqual(expected);
     }),
     { numRuns: 200 },
   );

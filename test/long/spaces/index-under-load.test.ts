@@ -41,6 +41,7 @@ test('indexes are built while clients write, and no write fails', async () => {
     name.unique = true;
     salary.index = true;
   });
+  await cluster().storeDeclaration();
   for (const name of cluster().names) {
     await cluster().kill(name, 'SIGTERM');
     await cluster().restart(name);

@@ -184,10 +184,13 @@ test('undo does not put a row back below its present descendant', async () => {
 test('a node with a new tree enforces it for a gateway with the former declaration', async () => {
   const reply = await lua(`
     local catalog = require('records.catalog.catalog')
-    local given = table.deepcopy(require('records.releases.active').given)
-    given.units.fields[2].tree = nil
+    local declared_space = require('records.declaration.declared_space')
+    local declared = table.copy(require('records.catalog.spaces').parsed)
+    declared.units = declared_space.copy(declared.units, function(copy) copy.is_tree = false end)
+    declared.units.memo = require('records.declaration.memos').new()
+    declared.units.declared_constraints, declared.units.has_constraints = {}, false
     local older = catalog.new({
-      declared = require('records.declaration.declaration').parse(given), mistakes = {}, changed_meanings = {},
+      declared = declared, mistakes = {}, changed_meanings = {},
       own = require('records.catalog.spaces').catalog(), is_older = true,
     })
     return require('records.write.row_constraints').check(older:find('units'), {30, 30}, nil, {})`);

@@ -262,7 +262,7 @@ test('the stored task of a change gets the names of a later release', async () =
     { name: 'body', type: 'string', renamed_from: 'text' },
   ];
   await cluster().reconfigure(withSettings({ spaces: { ...spaces, notes: { fields } } }));
-  for (const name of cluster().running) await cluster().evaluate(name, "require('config'):reload()");
+  await cluster().storeDeclaration();
   probe = TaskProbe.install();
   await startGateways();
   const [call] = await probe.waitForCalls('onNote', 1);

@@ -46,14 +46,6 @@ describe('idempotency records', () => {
     // An attempt that is rolled back would have drawn an id.
     expect(await readLastId()).toBe(idBefore + 1);
   });
-
-  test('the role rejects unknown settings', async () => {
-    // The gateway, which reads the file first, rejects them, too.
-    const validate = `return select(2, pcall(require('roles.records').validate, {keep_outcomes = 5}))`;
-    expect(await cluster().evaluate('instance001', validate)).toContain(
-      'keep_outcomes: is unknown; use access, changes, idempotency_max_records, idempotency_ttl, isolation, rebuild_min_rows, removed_spaces, spaces',
-    );
-  });
 });
 
 /**

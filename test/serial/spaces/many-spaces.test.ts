@@ -16,7 +16,7 @@ const writesPerSecond = 20;
 const countedFunctions = {
   bindings: ['records.catalog.binding', 'bind'],
   comparisons: ['records.catalog.served_space', 'of_this_project'],
-  hashes: ['digest', 'sha1_hex'],
+  loads: ['records.declaration.declared_space', 'load'],
   namings: ['records.declaration.names', 'snake'],
   plans: ['records.schema.alterations', 'list_steps'],
 };
@@ -48,7 +48,6 @@ const countCalls = ([key, [module, name]]: [string, string[]]) => `
 const startCounting = [
   `rawset(_G, 'calls', {})`,
   ...Object.entries(countedFunctions).map(countCalls),
-  countCalls(['nameChecks', ['records.declaration.names', 'check']]),
   countRepeatedCatalogs,
 ].join('');
 
@@ -108,18 +107,14 @@ describe('with 200 spaces', needs('Tarantool 3'), () => {
   });
 
   test.each(Object.keys(countedFunctions))('that field has caused no %s of the other spaces', async (key) => {
-    // The changed space alone takes dozens of digests and namings. Each other space would add at least two.
-    const limit = key === 'hashes' || key === 'namings' ? 2 * shape.spaceCount : shape.spaceCount / 2;
+    // The changed space alone takes dozens of namings. Each other space would add at least two.
+    const limit = key === 'namings' ? 2 * shape.spaceCount : shape.spaceCount / 2;
     for (const name of cluster.names)
       expect(await cluster.evaluate(name, `return calls.${key}`)).toBeLessThan(limit);
   });
 
   test('that field has caused no catalog that a node had already', async () => {
     for (const name of cluster.names) expect(await cluster.evaluate(name, 'return calls.catalogs')).toBe(0);
-  });
-
-  test('the leader has checked the names once for the plan and the reload', async () => {
-    expect(await cluster.evaluate(await cluster.waitForLeader(), 'return calls.nameChecks')).toBe(1);
   });
 
   test('a node compares a changed space before a request has to', { timeout: timeoutMs }, async () => {

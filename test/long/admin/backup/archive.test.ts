@@ -210,7 +210,7 @@ describe('an archive', needs('Tarantool 3'), () => {
       const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
       spaces['badges'] = { fields: [{ name: 'id', type: 'unsigned' }] };
     });
-    await lua("require('config'):reload()");
+    await cluster().storeDeclaration();
     await waitFor('the space is created', () => lua('return box.space.badges ~= nil'));
     await waitUntilArchived(cluster());
     await stopArchive(archive);

@@ -34,7 +34,7 @@ test('a subscription with a filter ends when the nodes refuse its gateway', asyn
   await cluster.reconfigure(
     withSettings({ spaces: { notes: { ...notes, read: { text: { claim: 'sub' } } } } }),
   );
-  await cluster.evaluate('a1', `require('config'):reload()`);
+  await cluster.storeDeclaration();
   const patience = { timeout: 30_000 };
   await expect.poll(() => ofAll.at(-1), patience).toBe('NODE_OUTDATED');
   await expect.poll(() => filtered, patience).toEqual([{ id: '1' }, 'NODE_OUTDATED']);

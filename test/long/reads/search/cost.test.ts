@@ -120,7 +120,7 @@ test('an index that is added later has all words', async () => {
   Object.assign(drafts, { search });
   await cluster().reconfigure();
   const [startedAt, cpuBefore] = [performance.now(), await cpuMs()];
-  await cluster().evaluate('a1', "require('config'):reload()");
+  await cluster().storeDeclaration();
   const index = await waitForIndex(cluster(), 'a1', 'drafts');
   report(
     `built in ${Math.round(performance.now() - startedAt)} ms; CPU time ${Math.round((await cpuMs()) - cpuBefore)} ms`,

@@ -319,7 +319,7 @@ describe('before the leader has changed the format', needs('Tarantool 3'), () =>
     await waitForSchema(cluster());
     await cluster().evaluate('a1', deferFormats);
     await cluster().reconfigure(withSettings({ spaces: declareWithPlayerFields(fields) }));
-    await cluster().evaluate('a1', `require('config'):reload()`);
+    await cluster().storeDeclaration();
     const gateway = await startHastyGateway(cluster());
     onTestFinished(() => gateway.stop());
 
@@ -357,7 +357,7 @@ describe('on shards with new constraints', needs('Tarantool 3', 'vshard'), () =>
     await nodes.reconfigure((config) => {
       for (const adjust of [groupByShard, sharding, withSettings({ spaces })]) adjust(config);
     });
-    for (const name of nodes.names) await nodes.evaluate(name, `require('config'):reload()`);
+    await nodes.storeDeclaration();
     const gateway = await startHastyGateway(nodes);
     onTestFinished(() => gateway.stop());
 

@@ -176,10 +176,10 @@ describe('a rebuild', needs('Tarantool 3'), () => {
     const formerId = await readId();
     await holdCopiers(cluster());
     await save(books({ pages: { index: true } }));
-    await lua(`require('config'):reload()`);
+    await cluster().storeDeclaration();
     await waitFor('the copy exists', () => readId(copyName), patience);
     project.gateway().signal('SIGHUP');
-    const isLastStage = `return require('records.schema.agreement').stage() == 3`;
+    const isLastStage = `return require('records.schema.agreement').stage() == 2`;
     await waitFor('the gateway has the file', () => lua(isLastStage), patience);
     await command('check');
     expect(await listIndexes()).toContain('code_unique');

@@ -67,7 +67,7 @@ describe('At the limits of Tarantool', needs('Tarantool 3'), () => {
       end)`;
     await run(addBeforeSwap, 3);
     await cluster().reconfigure(declare({ size: { index: true } }));
-    await run("require('config'):reload()");
+    await cluster().storeDeclaration();
     await waitFor('the index has the item', () => run('return box.space.items.index.size:count(3) == 1'));
     expect(await run("return rawget(_G, 'was_visible')")).toEqual([false]);
   });

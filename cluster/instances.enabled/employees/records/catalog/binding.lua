@@ -37,7 +37,7 @@ local binding = {}
 ---@field compared_by string? The collation of the field.
 ---@field sharding table? The sharding rule. Only the field with the bucket id has this key (catalog/bucket_field.lua).
 
---- The keys of a declared field (declaration/declared_field.lua) that decide which values its rows have.
+--- The keys of a declared field (declaration/declared_space.lua) that decide which values its rows have.
 ---@class FieldValueKeys
 ---@field type_name string
 ---@field collation string?
