@@ -6,6 +6,7 @@ import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { placesOf, upload } from '../../cluster/import-export/imports.js';
 import { callerOf } from '../../support/callers.js';
 import { checkArbitrary, evaluateCheck, rowArbitrary, sampleFields } from '../../support/checks.js';
+import { compileSettings } from '../../support/compiled.js';
 import { callsTo, fieldsOf } from '../../support/existing-spaces.js';
 import { useProject } from '../releases/project.js';
 
