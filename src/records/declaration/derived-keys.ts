@@ -76,6 +76,6 @@ export const derivedKeys = {
     type: 'string',
     shape: oneOf(jsonPartTypes),
     description:
-      'For a key in a JSON field: its type. A value of another type is null, and so is an integer beyond 32 bits.',
+      'For a key in a JSON field: its type. A value of another type is null, and a number that does not fit is an error. To select or compare integers beyond 32 bits, use `decimal`.',
   },
 } satisfies KeyDefinitions;

@@ -161,7 +161,8 @@ export const fieldKeys = {
   trim: {
     type: 'boolean',
     default: '`true`',
-    description: 'With `false`, the string keeps leading and trailing white space.',
+    description:
+      'With `false`, the string keeps leading and trailing white space, unless it has no visible character.',
   },
   type: {
     type: 'any',

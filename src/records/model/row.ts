@@ -226,12 +226,17 @@ export function readOutputValue(row: Row, field: SpaceField): unknown {
     throw new InvalidStoredValueError(field, `is not among the values of ${scalar.name}`);
   if (!fitsDeclaredType(value, field)) throw new InvalidStoredValueError(field);
   const overflowsInt = scalar === GraphQLInt && !isAcceptedBy(scalar, value);
-  if (overflowsInt) throw new InvalidStoredValueError(field);
+  if (overflowsInt) throw new InvalidStoredValueError(field, describeIntOverflow(field));
 
   if (scalar === jsonScalar) return parseStoredJson(String(value));
   if (scalar === GraphQLID && !field.isSerial) return formatId(Row.idPart(row, field));
   if (field.scale !== null && typeof value === 'string') return padToScale(value, field.scale);
   return value;
+}
+
+function describeIntOverflow({ derivation }: SpaceField): string {
+  const advice = derivation?.kind === 'json' ? ' (to get such values, declare its type as decimal)' : '';
+  return `exceeds the 32 bits of an Int${advice}`;
 }
 
 /** Returns the primary key of a row: one value, or a list for a composite key. @throws InvalidStoredValueError */

@@ -4,6 +4,7 @@ spaces:
       - { name: id, type: unsigned }
       - { name: code, type: string, multiline: true, trim: false, max: 6, unique: true }
       - { name: tag, type: string, trim: false, collation: unicode_ci, is_nullable: true, index: true }
+      - { name: body, type: text, is_nullable: true }
     rows: [[1, "  a\n", ' X'], [2, a, x], [3, ' a', 'x ']]
 
 cases:
@@ -24,6 +25,12 @@ cases:
       errors: [{ code: SNIPPET_CHANGED }]
     - request: 'mutation { updateSnippet(input: { id: 4, code: "   b   " }) { bookmark } }'
       errors: [{ code: BAD_USER_INPUT }]
+
+  a text without a visible character is empty:
+    request: 'mutation { addSnippet(input: { id: 7, code: "b7", body: " \n\n" }) { snippet { body } } }'
+    data: { addSnippet: { snippet: { body: '' } } }
+    except:
+      existing: { data: { addSnippet: { snippet: { body: " \n\n" } } } }
 
   line breaks and letters still have one form:
     request: 'mutation { addSnippet(input: { id: 6, code: "\te\u0301\r\n" }) { snippet { code } } }'

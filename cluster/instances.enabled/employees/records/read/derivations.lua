@@ -134,6 +134,14 @@ function derivations.visible(field, definition, space)
     end
 end
 
+local function refuse_json_number(space, field, row)
+    if field.type.number_kind ~= 'integer' then
+        return arithmetic.refuse(space, field, row)
+    end
+    local problem = 'is a fraction, or outside the range of the type %s: correct the number in JSON, or declare the type decimal'
+    return arithmetic.refuse(space, field, row, problem:format(field.type_name))
+end
+
 -- Returns a part of a JSON value as a value of the type of `field`, or nil if it has another type. Raises for a number that does not fit.
 local function parse_json_part(space, field, row, value)
     local field_type = field.type
@@ -143,7 +151,7 @@ local function parse_json_part(space, field, row, value)
         if not json_numbers.is_number(value, field_type) then
             return nil
         end
-        return json_numbers.convert(value, field_type) or arithmetic.refuse(space, field, row)
+        return json_numbers.convert(value, field_type) or refuse_json_number(space, field, row)
     elseif type(value) == 'cdata' and field_type.has(value) then
         return value
     end

@@ -11,6 +11,7 @@ local arithmetic = {
 }
 
 local LIMIT = 'derivedValue'
+local INTEGER_BITS = 64
 local MAX_EXACT_DOUBLE = 2 ^ 53
 local MIN_INT64 = decimal.new('-9223372036854775808')
 local MAX_INT64 = decimal.new('9223372036854775807')
@@ -120,11 +121,14 @@ function arithmetic.round(value, scale)
 end
 
 --- Raises the reply for a row whose derived field has no result. The caller must be allowed to see that row.
-function arithmetic.refuse(space, field, row)
+---@param problem? string What is wrong, and the remedy. By default, the result is too long.
+function arithmetic.refuse(space, field, row, problem)
     local declared_name = field.name:match('%S+$')
-    local message = ('The derived field %s of row %s of %s exceeds the type %s: correct the values from which it is computed')
-        :format(declared_name, values.key_of(space.key, row), space.declared_name, field.type_name)
-    error({status = 'rejected', code = 'LIMIT_EXCEEDED', limit = LIMIT, max = arithmetic.MAX_DIGITS, message = message}, 0)
+    problem = problem or ('exceeds the type %s: correct the values from which it is computed'):format(field.type_name)
+    local message = ('The derived field %s of row %s of %s %s')
+        :format(declared_name, values.key_of(space.key, row), space.declared_name, problem)
+    local max = field.type.number_kind == 'integer' and INTEGER_BITS or arithmetic.MAX_DIGITS
+    error({status = 'rejected', code = 'LIMIT_EXCEEDED', limit = LIMIT, max = max, message = message}, 0)
 end
 
 --- True for an error of arithmetic.refuse().
