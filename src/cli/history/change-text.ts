@@ -55,6 +55,19 @@ export function renderRowDifference(space: Space, before: Row | null, after: Row
   return differences.join(', ');
 }
 
+interface RowChange extends Pick<VisiblePastChange, 'kind' | 'id'> {
+  readonly previous: Row | null;
+  readonly row: Row | null;
+}
+
+/** Returns the kind of a change, the id of its row, and the changed fields. */
+export function renderChange(space: Space, { kind, id, previous, row }: RowChange): string {
+  const heading = `${kind.toLowerCase()} ${quoteUnlessPlain(id)}`;
+  const difference = renderRowDifference(space, previous, row);
+  if (difference !== '') return `${heading}  ${difference}`;
+  return kind === 'UPDATED' ? `${heading}  (the log has no changed value, as after erase)` : heading;
+}
+
 function renderValue(value: unknown): string {
   const json = toTerminalSafeJson(value);
   return json.length > maxValueLength ? `${json.slice(0, maxValueLength)}…` : json;

@@ -7,12 +7,7 @@ import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
 import type { Shutdown } from '../run-command.js';
 import { runOnSpace } from '../space-command.js';
-import {
-  quoteUnlessPlain,
-  renderRowDifference,
-  renderTransaction,
-  toTerminalSafeJson,
-} from './change-text.js';
+import { renderChange, renderTransaction, toTerminalSafeJson } from './change-text.js';
 import { parseListLimit } from './limit.js';
 import { parseSelection } from './options.js';
 
@@ -43,8 +38,7 @@ function printAsText(space: Space, changes: readonly VisiblePastChange[]): void 
     if (change.transaction !== currentTransaction) process.stdout.write(`${renderTransaction(change)}\n`);
     currentTransaction = change.transaction;
 
-    const difference = renderRowDifference(space, change.previous, change.row);
-    process.stdout.write(`  ${change.kind.toLowerCase()} ${quoteUnlessPlain(change.id)}  ${difference}\n`);
+    process.stdout.write(`  ${renderChange(space, change)}\n`);
   }
 }
 
