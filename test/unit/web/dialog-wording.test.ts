@@ -35,6 +35,14 @@ test.each([
     'Your token does not allow writing this column: skip it with --ignore "cost"',
     'Your token does not allow writing this column: skip it above',
   ],
+  [
+    'The formulas in line 4 sum other rows, so these totals are skipped. To import them, use --totals keep',
+    'The formulas in line 4 sum other rows, so these totals are skipped. To import them, choose above',
+  ],
+  [
+    '"1E+11" can have lost digits in a spreadsheet: save it again, or accept such numbers with --reformatted write',
+    '"1E+11" can have lost digits in a spreadsheet: save it again, or accept such numbers with the choice above',
+  ],
   ['"note: the parameter x" is too long', '"note: the parameter x" is too long'],
 ])('the dialog rewords %s', (message, reworded) => {
   expect(rewordAdvice(rewriteFlagsAsParameters(message))).toBe(reworded);

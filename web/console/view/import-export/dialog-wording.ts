@@ -9,9 +9,12 @@ const rewordings: readonly (readonly [advice: RegExp, replacement: string])[] = 
   [/ for the parameter ignore=.*$/s, ''],
   [/(?<=: skip it) with the parameter ignore=.*$/s, ' above'],
   [/(?<=by a unique field, )use the parameter columns=.*$/s, 'choose that field for this column above'],
-  [/(?<=\. If [^.]*, )[^.,]*the parameter .*$/s, 'choose above'],
+  [/(?<=\. (If|To) [^.]*, )[^.,]*the parameter .*$/s, 'choose above'],
   [/\. Use the parameter .*$/s, ': choose above'],
-  [/(?<=, or add (them again|such rows)) with the parameter .*$/s, ' with the choice above'],
+  [
+    /(?<=, or (add them again|add such rows|accept such numbers)) with the parameter .*$/s,
+    ' with the choice above',
+  ],
   [/: [^:]*the parameter .*$/s, ': choose above'],
 ];
 
