@@ -76,7 +76,8 @@ function describeKind(
   if (hasMoreRanges) lines.push('…');
 
   const total = count.toLocaleString('en-US');
-  const fact = `${total} lines have the problem of line ${formatLine(first.line ?? 0)}. The others are ${lines.join(', ')}`;
+  const unlisted = `${count === maxExamples + 1 ? 'line' : 'lines'} ${lines.join(', ')}`;
+  const fact = `${total} lines have the problem of line ${formatLine(first.line ?? 0)}, including ${unlisted}`;
   return first.missingIn === undefined
     ? fact
     : `${fact}. If they refer to another file, import ${first.missingIn} first`;

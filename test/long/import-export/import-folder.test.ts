@@ -157,7 +157,7 @@ describe('stores and staff that refer to each other', () => {
   test('a child alone names its parent, in a few lines', async () => {
     const folder = await createFolder('alone', files);
     const { output } = await run('sales', join(folder, 'sales.csv'));
-    expect(output).toContain('1,200 lines have the problem of line 2. The others are 5-1201');
+    expect(output).toContain('1,200 lines have the problem of line 2, including lines 5-1201');
     expect(output).toContain('import staff first');
     expect(output.split('\n').length).toBeLessThan(10);
   });

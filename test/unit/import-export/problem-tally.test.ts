@@ -20,7 +20,7 @@ test('children before their parents give three examples, and the advice to impor
   expect(tally(problems)).toEqual({
     listedLines: [2, 3, 4],
     sums: [
-      'orderID: 2,155 lines have the problem of line 2. The others are 5-2156. If they refer to another file, import orders first',
+      'orderID: 2,155 lines have the problem of line 2, including lines 5-2156. If they refer to another file, import orders first',
     ],
   });
 });
@@ -32,7 +32,7 @@ test('problems are equal whatever they quote, but not across columns or reasons'
   ]);
   expect(tally(problems)).toEqual({
     listedLines: [2, 2, 3, 3, 4, 4, 5],
-    sums: ['a: 4 lines have the problem of line 2. The others are 5'],
+    sums: ['a: 4 lines have the problem of line 2, including line 5'],
   });
 });
 
@@ -40,5 +40,5 @@ test('a sum names a limited number of lines', () => {
   const { sums } = tally(
     range(1000, 2).map((line) => ({ line, column: 'a', message: 'A value is required' })),
   );
-  expect(sums).toEqual([expect.stringMatching(/^a: 1,000 lines .* are 8, 10, (\d+, ){18}…$/)]);
+  expect(sums).toEqual([expect.stringMatching(/^a: 1,000 lines .* including lines 8, 10, (\d+, ){18}…$/)]);
 });

@@ -135,7 +135,7 @@ test('an import asks what is ambiguous, lists errors by line and column, and upd
 test('children before their parents are summed up, by the console and by the route', async () => {
   const text = csvOf('partId,discount', 600, (line) => `${1000 + line},0`);
   const advice =
-    '600 lines have the problem of line 2. The others are 5-601. If they refer to another file, import parts first';
+    '600 lines have the problem of line 2, including lines 5-601. If they refer to another file, import parts first';
   const response = await upload(caller, 'orders.csv', text);
   expect(response).toMatchObject({ problemCount: 600, problemSums: [{ column: 'partId', message: advice }] });
   expect(response.problems).toHaveLength(600);
