@@ -1,6 +1,5 @@
 import { Row } from '../../records/model/row.js';
 import type { SpaceField } from '../../records/model/space.js';
-import type { RowFilter } from '../../records/query/filter.js';
 import type { Store } from '../../records/store/store.js';
 import { fieldTypes } from '../../records/values/field-types.js';
 import { quoteExcerpt, type FileRow, type FileProblem } from '../read/row-file.js';
@@ -101,6 +100,15 @@ export async function askAboutReformattedKeys(
   return problems;
 }
 
+/** The maximum number of leading zeros to try. More zeros are rare, and each further zero is one more value to look up. */
+const maxLostZeros = 8;
+/** Matches an integer as a spreadsheet writes it: up to 15 digits, without leading zeros. */
+const spreadsheetInteger = /^(0|[1-9]\d{0,14})$/;
+
+/** Returns `01581`, `001581` and so on for `1581`. */
+const listPaddedForms = (digits: string): readonly string[] =>
+  Array.from({ length: maxLostZeros }, (_, index) => '0'.repeat(index + 1) + digits);
+
 /** Finds the first row that would match a stored row if its value in `field` had leading zeros. */
 async function findRowWithLostZeros(
   plan: ImportPlan,
@@ -108,59 +116,33 @@ async function findRowWithLostZeros(
   { field, store }: { field: SpaceField; store: Store },
 ): Promise<{ readonly row: FileRow; readonly storedValue: string } | undefined> {
   const storedRows = new StoredRows(store, plan.space);
+  const otherKeyFields = (plan.upsertKey ?? []).filter((other) => other !== field);
+  const getDigits = ({ values }: FileRow) => String(values[field.index]);
+  const getOtherParts = (row: FileRow) => otherKeyFields.map((other) => plan.getValueOrFallback(row, other));
 
-  async function findMatches({ filter, rowsByPaddedValue }: PaddedKeySearch) {
-    const foundRows = await storedRows.findByValues(field, [...rowsByPaddedValue.keys()], filter);
+  /** One lookup serves all rows that agree in the other fields of the key. */
+  async function findMatches(group: readonly FileRow[]) {
+    const parts = group.slice(0, 1).flatMap(getOtherParts);
+    const filter = Object.fromEntries(
+      otherKeyFields.map(({ name }, index) => [name, { eq: parts[index] ?? null }]),
+    );
+    const rowsByDigits = new Map(group.map((row) => [getDigits(row), row]));
+    const foundRows = await storedRows.findByValues(
+      field,
+      [...rowsByDigits.keys()].flatMap(listPaddedForms),
+      filter,
+    );
     return foundRows.flatMap((storedRow) => {
       const storedValue = String(Row.raw(storedRow, field));
-      const row = rowsByPaddedValue.get(storedValue);
+      const row = rowsByDigits.get(String(Number(storedValue)));
       return row === undefined ? [] : [{ row, storedValue }];
     });
   }
 
-  const searches = buildPaddedKeySearches(plan, rows, field);
-  const matchesBySearch = await Promise.all(searches.map(findMatches));
-  const matches = matchesBySearch.flat().toSorted((a, b) => a.row.line - b.row.line);
-  return matches[0];
-}
-
-/** One lookup of stored rows, for all rows of the file that agree in the other fields of the upsert key. */
-interface PaddedKeySearch {
-  /** The conditions for the other fields of the key. */
-  readonly filter: RowFilter;
-  /** Maps `01581`, `001581` and so on to the row that has `1581`. */
-  readonly rowsByPaddedValue: Map<string, FileRow>;
-}
-
-/** The maximum number of leading zeros to try. More zeros are rare, and each further zero is one more value to look up. */
-const maxLostZeros = 8;
-/** Matches an integer as a spreadsheet writes it: up to 15 digits, without leading zeros. */
-const spreadsheetInteger = /^(0|[1-9]\d{0,14})$/;
-
-function buildPaddedKeySearches(
-  plan: ImportPlan,
-  rows: readonly FileRow[],
-  paddedField: SpaceField,
-): readonly PaddedKeySearch[] {
-  const otherKeyFields = (plan.upsertKey ?? []).filter((field) => field !== paddedField);
-  const searchesByFilter = new Map<string, PaddedKeySearch>();
-
-  for (const row of rows) {
-    const digits = row.values[paddedField.index];
-    if (typeof digits !== 'string' || !spreadsheetInteger.test(digits)) continue;
-    if (otherKeyFields.some((field) => plan.getValueOrFallback(row, field) === null)) continue;
-
-    const filter = Object.fromEntries(
-      otherKeyFields.map((field) => [field.name, { eq: plan.getValueOrFallback(row, field) }]),
-    );
-    const filterJson = JSON.stringify(filter);
-    const search = searchesByFilter.getOrInsertComputed(filterJson, () => ({
-      filter,
-      rowsByPaddedValue: new Map<string, FileRow>(),
-    }));
-
-    for (let zeros = 1; zeros <= maxLostZeros; zeros++)
-      search.rowsByPaddedValue.set('0'.repeat(zeros) + digits, row);
-  }
-  return [...searchesByFilter.values()];
+  const candidates = rows.filter(
+    (row) => spreadsheetInteger.test(getDigits(row)) && !getOtherParts(row).includes(null),
+  );
+  const groups = Map.groupBy(candidates, (row) => JSON.stringify(getOtherParts(row)));
+  const matches = await Promise.all(groups.values().map(findMatches));
+  return matches.flat().toSorted((a, b) => a.row.line - b.row.line)[0];
 }

@@ -1,4 +1,5 @@
 import { findNamedMonth } from '../../base/month-names.js';
+import { compareExactly } from '../../records/values/exact-number.js';
 
 /*
  * Recognizes what a spreadsheet makes of a long number, and of a string that it takes for a number, a date or a boolean. In this file,
@@ -23,34 +24,20 @@ export const isScientific = (text: string): boolean => /^-?\d([.,]\d+)?E[+-]\d{2
 /** Matches `12`, `+012`, `1,5`, `.5` and `1e3`. */
 const numberPattern = /^[+-]?(\d+([.,]\d*)?|[.,]\d+)(e[+-]?\d+)?$/i;
 
-/** Returns NaN unless a spreadsheet reads the string as a number. */
-function toNumber(text: string): number {
-  return numberPattern.test(text) ? Number(text.replace(',', '.')) : Number.NaN;
-}
-
 /** A spreadsheet keeps this many digits of a number, and writes zeros for the other digits. */
 const keptDigitCount = 15;
 
-function isReformattedNumber(stored: string, given: string): boolean {
-  const storedNumber = toNumber(stored);
-  const givenNumber = toNumber(given);
-  if (!Number.isFinite(storedNumber) || !Number.isFinite(givenNumber)) return false;
-
-  if (isScientific(given)) return Math.abs(storedNumber - givenNumber) <= computeMaxRoundingError(given);
-
-  const isLongInteger = given.length > keptDigitCount && /^\d+$/.test(given);
-  if (isLongInteger) {
-    const storedDigits = stored.replace(/^\+?0*/, '');
-    const truncatedDigits = storedDigits.slice(0, keptDigitCount);
-    const roundedDigits = extractMantissaDigits(storedNumber.toPrecision(keptDigitCount));
-    return [truncatedDigits, roundedDigits].some(
-      (digits) => given === digits.padEnd(storedDigits.length, '0'),
-    );
-  }
-
+function isReformattedNumber(storedText: string, givenText: string): boolean {
+  if (!numberPattern.test(storedText) || !numberPattern.test(givenText)) return false;
   // A spreadsheet adds no leading zeros and no plus sign: `1581` to `01581` is the user's correction.
-  const hasPlusOrLeadingZero = /^(\+|-?0\d)/.test(given);
-  return storedNumber === givenNumber && !hasPlusOrLeadingZero;
+  if (/^(\+|-?0\d)/.test(givenText)) return false;
+
+  const stored = storedText.replace(',', '.');
+  const given = givenText.replace(',', '.');
+  // In this notation, the width of the column decides on the number of digits.
+  if (isScientific(given))
+    return Number(Number(stored).toPrecision(extractMantissaDigits(given).length)) === Number(given);
+  return compareExactly(stored, given) === 0 || isRoundedBySpreadsheet(stored, given);
 }
 
 /**
@@ -84,14 +71,6 @@ function formatAsExcelShows(number: number): string {
 
 /** Returns `400638` for `4.00638E+12`. */
 const extractMantissaDigits = (number: string): string => number.replace(/e.*|\D/gi, '');
-
-/** Returns half a unit of the last digit of a number such as `4.00638E+12`, plus a small margin for floating-point errors. */
-function computeMaxRoundingError(scientific: string): number {
-  const exponent = Number(scientific.split('E')[1]);
-  const fractionLength = extractMantissaDigits(scientific).length - 1;
-  const unitOfLastDigit = 10 ** (exponent - fractionLength);
-  return 0.501 * unitOfLastDigit;
-}
 
 /** True for `1-2` and `2-Jan`, or `2025-03-04` and `3/4/2025`. */
 function isReformattedDate(stored: string, given: string): boolean {

@@ -66,3 +66,7 @@ test.each([
 ])('that a spreadsheet rounds %s to %s is %s', (stored, given, isRounded) => {
   expect(isRoundedBySpreadsheet(stored, given)).toBe(isRounded);
 });
+
+test('a string is rounded by the same rule as a number', () => {
+  expect(isReformatted('0.12345678901234567', '0.123456789012346')).toBe(true);
+});
