@@ -33,7 +33,7 @@ export const readingOptions: OptionDefinitions = {
   '--decimal': { placeholder: 'sign', description: 'point or comma, for numbers such as 1.234' },
   '--totals': {
     placeholder: 'action',
-    description: 'skip or keep, for a line that has the sums of the rows above it',
+    description: 'skip or keep, for a line that has the sums of other rows',
   },
 };
 

@@ -4,6 +4,7 @@ import type { SpaceField } from '../../records/model/space.js';
 import { fieldTypes, getFieldType } from '../../records/values/field-types.js';
 import type { FileFormat, FileJob } from '../file-job.js';
 import { escapeText, hiddenMarker, incompleteMarker } from '../markers.js';
+import { nullMarkers, spreadsheetErrors } from '../read/null-markers.js';
 import { parseChoice } from '../read/options.js';
 import { TotalsFinder } from '../read/totals-finder.js';
 import type { ExportColumn } from './request.js';
@@ -25,12 +26,14 @@ type CreateEncoder = (columns: readonly ExportColumn[], parameters: FileJob['par
 const delimiters = { comma: ',', semicolon: ';', tab: '\t' };
 const decimalSigns = { point: '.', comma: ',' };
 
+const nullLookalikes = [...nullMarkers, ...spreadsheetErrors].map((marker) => RegExp.escape(marker));
+
 /**
  * Matches a cell that is empty, begins or ends with white space, or has any delimiter or a line break. Quotes distinguish the empty
- * string and a string such as `NULL` from null.
+ * string and a string such as `NULL` or `#N/A` from null.
  * They also keep a cell intact for programs that trim cells, or that expect another delimiter.
  */
-const needsQuotes = /^$|^\s|\s$|[,;\t\r\n]|^(NULL|null|\\N)$/;
+const needsQuotes = new RegExp(String.raw`^$|^\s|\s$|[,;\t\r\n]|^(${nullLookalikes.join('|')})$`);
 
 /** Without the byte order mark, Excel reads a file as Windows-1252. */
 const byteOrderMark = '\uFEFF';

@@ -14,6 +14,8 @@ export interface CellSettings extends FileReadOptions {
   readonly skipsInvalid?: boolean | undefined;
   /** True to ask about a number such as `1.23457E+11`, which a spreadsheet can have rounded. */
   readonly asksAboutRounding?: boolean | undefined;
+  /** Reports a change to the values of a column. `fact` completes a sentence that begins with the column. */
+  readonly warn?: (fact: string) => void;
   /** True if the option `columns` has chosen the field of this column. */
   readonly isMapped?: boolean | undefined;
   /** The labels by which the caller can give references. */

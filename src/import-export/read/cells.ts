@@ -4,8 +4,10 @@ import { toHalfWidth } from '../../base/localized-numbers.js';
 import type { SpaceField } from '../../records/model/space.js';
 import { createValueParser } from '../../records/model/values.js';
 import { toEnumMemberName } from '../../records/values/enum-type.js';
+import { isRounded } from '../../records/values/exact-number.js';
 import { getFieldType, fieldTypes, type TypeName } from '../../records/values/field-types.js';
-import { jsonScalar } from '../../records/values/json.js';
+import { canHaveLongNumbers } from '../../records/values/json-numbers.js';
+import { jsonScalar, needsString } from '../../records/values/json.js';
 import { utcOffsets } from '../../records/values/periods.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import { reconsiderInvalidCell, reconsiderInvalidString, type CellColumn } from './cell-mistakes.js';
@@ -16,7 +18,6 @@ import { isTooDeep, tooDeepReason } from './json-text.js';
 import { createDecimalParser, createFloatParser, createIntegerParser } from './number-cells.js';
 import { parsePostgresArray } from './postgres-arrays.js';
 import { respell } from './respellings.js';
-import { explainRoundedJson, findRoundedNumberInJson } from './rounded-numbers.js';
 import { CellMistake, readChoices } from './row-file.js';
 
 /*
@@ -201,7 +202,18 @@ function createArrayParser(settings: CellSettings, field: SpaceField): CellParse
   };
 }
 
-function createJsonParser(_settings: CellSettings, field: SpaceField): CellParser {
+function createJsonParser({ warn }: CellSettings, field: SpaceField): CellParser {
+  /** Gives each number the form that it has in the API. */
+  function reviveNumber(_key: string, value: unknown, { source = '' }: { source?: string } = {}): unknown {
+    if (typeof value !== 'number') return value;
+    if (needsString(source)) {
+      warn?.('has integers beyond 2^53 in JSON, which are stored as strings');
+      return source;
+    }
+    if (isRounded(source)) warn?.('has long fractions in JSON, which are rounded like floats');
+    return value;
+  }
+
   return (text) => {
     // A key or a reference has the GraphQL type ID even if it stores JSON. The API takes such a value as a string, so it is not parsed.
     const holdsIds = getFieldType(field).scalar !== jsonScalar;
@@ -209,11 +221,8 @@ function createJsonParser(_settings: CellSettings, field: SpaceField): CellParse
 
     if (isTooDeep(text)) return new CellMistake(tooDeepReason);
     const value = parseJson(text);
-    if (value !== undefined) {
-      const input = toJsonInput(value);
-      const roundedNumber = input instanceof CellMistake ? null : findRoundedNumberInJson(text);
-      return roundedNumber === null ? input : explainRoundedJson(roundedNumber);
-    }
+    if (value !== undefined)
+      return toJsonInput(canHaveLongNumbers(text) ? JSON.parse(text, reviveNumber) : value);
 
     // The cell is not JSON, but can be meant as a string without quotes. Any JSON string, such as `""`, tests whether the type has strings.
     const allowsStrings = fieldTypes[field.type].accepts('""');
@@ -226,7 +235,7 @@ function createJsonParser(_settings: CellSettings, field: SpaceField): CellParse
 }
 
 /** Returns parsed JSON as an input, or a CellMistake if the JSON scalar of the API refuses it. */
-export function toJsonInput(value: unknown): unknown {
+function toJsonInput(value: unknown): unknown {
   try {
     return jsonScalar.parseValue(value);
   } catch (error) {

@@ -4,12 +4,10 @@ import type { Space, SpaceField } from '../../records/model/space.js';
 import { fieldTypes } from '../../records/values/field-types.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { CellSettings } from './cell-settings.js';
-import { createCellReader, createInputValidator, toJsonInput } from './cells.js';
+import { createCellReader } from './cells.js';
 import type { ColumnMapping } from './column-mapping.js';
 import { ColumnUnits } from './column-units.js';
 import { findDerivedField, isLabelTarget, type HeaderMatcher, type ColumnTarget } from './headers.js';
-import { spreadsheetErrors, describeKeptMarker } from './null-markers.js';
-import { explainRoundedJson, findRoundedNumber } from './rounded-numbers.js';
 import {
   CellMistake,
   quoteExcerpt,
@@ -36,24 +34,8 @@ export interface RowDraft extends FileRow {
   labels?: readonly RowLabel[] | undefined;
 }
 
-/**
- * Reads one cell, and adds its value or its problem to the row. A null `text` sets the field to null. JSON Lines passes the parsed
- * value of a JSON field as `json`; `text` is then only for messages.
- */
-export type ColumnReader = (row: RowDraft, text: string | null, json?: ParsedJson) => void;
-
-interface ParsedJson {
-  readonly value: unknown;
-  /** A copy of `value` that has strings in place of long numbers, so that no digit is lost. */
-  readonly unrounded: unknown;
-}
-
-/** Like `toJsonInput`, but also refuses a value whose numbers have lost digits. */
-function toExactJsonInput({ value, unrounded }: ParsedJson): unknown {
-  const input = toJsonInput(value);
-  const roundedNumber = input instanceof CellMistake ? null : findRoundedNumber(value, unrounded);
-  return roundedNumber === null ? input : explainRoundedJson(roundedNumber);
-}
+/** Reads one cell, and adds its value or its problem to the row. A null `text` sets the field to null. */
+export type ColumnReader = (row: RowDraft, text: string | null) => void;
 
 export const ignoreCell: ColumnReader = () => {};
 
@@ -95,19 +77,17 @@ export class ColumnRegistry {
 
   #createReader(header: string, field: SpaceField, overrides: Partial<CellSettings>): ColumnReader {
     const readCell = this.#createCellReader(header, field, overrides);
-    const validate = createInputValidator(field);
     const units = fieldTypes[field.type].numberKind === undefined ? null : this.#getUnits(header);
-    return (row, text, json) => {
+    return (row, text) => {
       if (text === null) {
         row.values[field.index] = null;
         return;
       }
 
-      const parsed = json === undefined ? readCell(text) : validate(toExactJsonInput(json));
+      const parsed = readCell(text);
       const value = parsed instanceof CellMistake ? parsed : (units?.findOtherUnit(text) ?? parsed);
       if (value instanceof CellMistake) reportMistake(row, header, text, value);
       else row.values[field.index] = value;
-      if (value === text && text.startsWith('#')) this.#warnOfSpreadsheetError(header, text);
     };
   }
 
@@ -115,17 +95,12 @@ export class ColumnRegistry {
     return this.#unitsByHeader.getOrInsertComputed(header, () => new ColumnUnits(this.#settings));
   }
 
-  /** A string field accepts a cell such as `#N/A`, which is rarely meant as a string. */
-  #warnOfSpreadsheetError(header: string, text: string): void {
-    if (this.#settings.null === '' || !spreadsheetErrors.includes(text)) return;
-    this.#warnings.add(describeKeptMarker(text, header));
-  }
-
   #createCellReader(header: string, field: SpaceField, overrides: Partial<CellSettings>) {
     const { prefersDecimalPoint } = this;
     return createCellReader(field, header, {
       ...this.#settings,
       prefersDecimalPoint,
+      warn: (fact) => this.#warnings.add(`The column ${quoteExcerpt(header)} ${fact}`),
       ...overrides,
     });
   }

@@ -18,7 +18,7 @@ export interface BoundColumn {
   readonly name: string;
   readonly target: ColumnTarget;
   readonly read: ColumnReader;
-  /** Reads a number of a sheet or of JSON, which always has a decimal point. */
+  /** Reads a number of a sheet, or the text of a JSON value. Their numbers always have a decimal point. */
   readonly readNumber: ColumnReader;
 }
 

@@ -17,8 +17,10 @@ import {
   emptyLineMessage,
   listNamedMarkers,
   nullMarkers,
+  spreadsheetErrors,
   describeKeptMarker,
 } from './null-markers.js';
+import { lostDigits } from './number-cells.js';
 import { maxProblemsPerLine, CellMistake, readChoices, quoteExcerpt, type FilePass } from './row-file.js';
 import { findColumnRoles, skipTotals } from './totals.js';
 
@@ -126,11 +128,11 @@ class RowReader {
         continue;
       }
 
-      const read = record.kinds?.[index] === 'number' ? column.readNumber : column.read;
-      const float = record.floats?.[index];
-      read(row, float !== undefined && text !== null && holdsFloats(column) ? float : text);
+      if (text !== null && record.kinds?.[index] === 'number')
+        readSheetNumber(row, column, { text, float: record.floats?.[index] ?? text });
+      else column.read(row, text);
       if (text === null) this.#warnOfErasedString(column, cell ?? '');
-      else if ((cell === null || nullMarkers.includes(cell)) && !this.#cells.isQuotedString(record, index))
+      else if (canStandForNull(cell) && !this.#cells.isQuotedString(record, index))
         this.#judgeMarker(row, column, text);
     }
   }
@@ -143,13 +145,20 @@ class RowReader {
     );
   }
 
-  /** A cell such as `NULL` stays a string, with a warning. The user is asked only if the file has another sign of a dump. */
+  /** A cell such as `NULL` or `#N/A` stays a string, with a warning. The user is asked only if the file has another sign of a dump. */
   #judgeMarker(row: RowDraft, { name, target }: BoundColumn, marker: string): void {
     const field = getFilledField(target);
-    if (!this.#judgesMarkers || field === null || field.isKey) return;
-    if (!isOptionalInNewRow(field) || field.values?.includes(marker)) return;
-
     const { options, warnings } = this.#context;
+    // An exported workbook has no quotes, and needs none: each of its nulls is an empty cell.
+    if (field === null || (this.#body.isExport && this.#body.isSheet)) return;
+    if (spreadsheetErrors.includes(marker)) {
+      if (options.null !== '' && row.values[field.index] === marker)
+        warnings.add(describeKeptMarker(marker, name));
+      return;
+    }
+    if (!this.#judgesMarkers || field.isKey || !isOptionalInNewRow(field) || field.values?.includes(marker))
+      return;
+
     if (row.values[field.index] === null) {
       this.#dumpMarkers.add(marker);
     } else {
@@ -163,9 +172,24 @@ class RowReader {
   }
 }
 
-function holdsFloats({ target }: BoundColumn): boolean {
+const canStandForNull = (cell: string | null): boolean =>
+  cell === null || nullMarkers.includes(cell) || (cell.startsWith('#') && spreadsheetErrors.includes(cell));
+
+/** A spreadsheet keeps 15 digits of a number, and replaces the others by zeros. */
+const smallestLongNumber = 1e15;
+
+/** Only a float field takes a number that can have been rounded. `float` is the number with the error of binary arithmetic. */
+function readSheetNumber(
+  row: RowDraft,
+  { name, target, readNumber }: BoundColumn,
+  { text, float }: { readonly text: string; readonly float: string },
+): void {
   const type = getFilledField(target)?.type;
-  return type === 'double' || type === 'number';
+  if (type === 'double' || type === 'number') return readNumber(row, float);
+
+  const isLong = Math.abs(Number(text)) >= smallestLongNumber;
+  if (isLong && target !== 'skipped') reportMistake(row, name, text, lostDigits);
+  else readNumber(row, text);
 }
 
 /** Asks the user if the field can hold the apostrophe. Before a number or the like, it can only be an escape. */

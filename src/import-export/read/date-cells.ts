@@ -32,6 +32,12 @@ const rareIsoForm = /^[+-]\d{6}-|^\d{8}T|\]$/;
  */
 const offsetWithSeconds = /^(\d{4}-\d\d-\d\d) ([\d:.]+([+-])\d\d:\d\d):([0-5]\d)$/;
 
+/** Matches a time that ends with the abbreviation of a zone, such as `CET`. Many stand for several zones, as `IST` and `CST` do. */
+const zoneAbbreviation = /:\d\d\b.* (?![AP]M$|UTC$|GMT$)[A-Z]{2,5}$/;
+const abbreviatedZone = new CellMistake(
+  'has the abbreviation of a time zone, which can be ambiguous: write an offset such as +01:00, as PostgreSQL does with PGDATESTYLE=ISO',
+);
+
 /** Creates the parser for a field of the type `date`. A cell may also have a time, if that is midnight. */
 export function createDateParser(settings: CellSettings): CellParser {
   const parseDay = createDayParser(settings);
@@ -56,6 +62,8 @@ export function createDateTimeParser(settings: CellSettings): CellParser {
 
     const utcTime = convertOffsetWithSeconds(text);
     if (utcTime !== null) return utcTime;
+
+    if (text.length <= maxDateLength && zoneAbbreviation.test(text)) return abbreviatedZone;
 
     const parts = splitDateTime(text);
     const day = parseDay(parts.day);

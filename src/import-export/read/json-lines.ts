@@ -1,4 +1,3 @@
-import { isObject } from '../../base/json.js';
 import { getFieldType } from '../../records/values/field-types.js';
 import { jsonScalar } from '../../records/values/json.js';
 import { reportMistake, type FileReadContext, type RowDraft } from './columns.js';
@@ -17,8 +16,10 @@ import { maxProblemsPerLine, CellMistake } from './row-file.js';
 
 /*
  * Reads the rows of a JSON file. The keys take the place of CSV headers, and are matched with fields as they appear. Values are
- * converted to text and parsed like CSV cells, except the values of fields that store JSON.
+ * converted to text and parsed like CSV cells.
  */
+
+const noSingleValue = new CellMistake('must be a single value, not an object or a list');
 
 /** Turns the objects of one file into rows of validated values. */
 export class JsonRowReader {
@@ -72,22 +73,11 @@ export class JsonRowReader {
       if (binding.target === 'skipped') continue;
 
       const value = object[key];
-      if (isJsonNull(value, this.#nullMarkers)) {
-        binding.read(row, null);
-      } else if (storesJson(binding)) {
-        binding.read(row, toCellText(value), { value, unrounded: unroundedObject[key] });
-      } else if (typeof value === 'number') {
-        binding.readNumber(row, String(unroundedObject[key]));
-      } else if (typeof value === 'object') {
-        reportMistake(
-          row,
-          key,
-          toCellText(value),
-          new CellMistake('must be a single value, not an object or a list'),
-        );
-      } else {
-        binding.read(row, toCellText(value));
-      }
+      if (isJsonNull(value, this.#nullMarkers)) binding.read(row, null);
+      else if (typeof value === 'string' && !storesJson(binding)) binding.read(row, value);
+      else if (typeof value === 'object' && !storesJson(binding))
+        reportMistake(row, key, JSON.stringify(value), noSingleValue);
+      else binding.readNumber(row, JSON.stringify(unroundedObject[key]));
     }
   }
 
@@ -123,9 +113,3 @@ function isDuplicateField(row: RowDraft, { target }: BoundColumn): boolean {
 
 const fillsSameField = (a: BoundColumn | null, b: BoundColumn): boolean =>
   a !== null && getFilledField(a.target) === getFilledField(b.target);
-
-/** Converts a primitive value to a string. A list or an object, which can be too deep to print, gets a placeholder for messages. */
-function toCellText(value: unknown): string {
-  if (Array.isArray(value)) return '[…]';
-  return isObject(value) ? '{…}' : String(value);
-}

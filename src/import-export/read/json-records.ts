@@ -1,8 +1,10 @@
 import { asObject, isObject, parseJson } from '../../base/json.js';
+import { isChangedByParsing } from '../../records/values/exact-number.js';
+import { canHaveLongNumbers } from '../../records/values/json-numbers.js';
 import { incompleteMarker } from '../markers.js';
 import type { DecodedText } from './encoding.js';
 import { splitJsonArray, type JsonRecord } from './json-array.js';
-import { isTooDeep, quoteLongNumbers, tooDeepReason } from './json-text.js';
+import { isTooDeep, tooDeepReason } from './json-text.js';
 import { anyLineBreak, splitLines } from './lines.js';
 import { CellMistake, createIncompleteExportError, createUnreadableError, quoteExcerpt } from './row-file.js';
 
@@ -13,7 +15,7 @@ export const maxKeys = 10_000;
 
 export interface JsonObject {
   readonly values: Readonly<Record<string, unknown>>;
-  /** A copy of `values` that has long numbers as strings with all digits, because parsing rounds such numbers. */
+  /** A copy of `values` that `JSON.stringify` prints with all digits of the file, because parsing rounds long numbers. */
   readonly unrounded: Readonly<Record<string, unknown>>;
 }
 
@@ -41,13 +43,15 @@ export function openJsonRecords(text: DecodedText, start: string): JsonRecords {
 
     hasSeenObject = true;
     if (incompleteMarker in values) throw createIncompleteExportError(line);
-    const quotedJson = quoteLongNumbers(json);
-    const unrounded = quotedJson === json ? values : asObject(parseJson(quotedJson));
+    const unrounded = canHaveLongNumbers(json) ? asObject(JSON.parse(json, keepDigits)) : values;
     return { values, unrounded };
   }
 
   return { read: () => (isArray ? splitJsonArray(text.readChunks()) : readLines(text)), parse };
 }
+
+const keepDigits = (_key: string, value: unknown, { source = '' }: { source?: string } = {}): unknown =>
+  typeof value === 'number' && isChangedByParsing(source) ? JSON.rawJSON(source) : value;
 
 /** Yields the lines that are not blank, chunk by chunk. */
 async function* readLines(file: DecodedText): AsyncGenerator<readonly JsonRecord[]> {

@@ -5,7 +5,6 @@ import { isRounded, toCanonicalNumber } from '../../records/values/exact-number.
 import { fieldTypes } from '../../records/values/field-types.js';
 import { askUnlessSkipped, type CellParser, type CellSettings } from './cell-settings.js';
 import { ColumnConvention } from './convention.js';
-import { explainRoundedFloat } from './rounded-numbers.js';
 import { CellMistake, readChoices } from './row-file.js';
 
 /*
@@ -24,6 +23,10 @@ const wholeNumber = /^(-?\d+)(?:\.0+)?$/;
 /** Matches how a spreadsheet displays a number of 12 or more digits, and saves it in CSV: `1.23457E+11`. Programs write `e`. */
 const shortenedNumber = /^-?\d([.,]\d{1,5})?E\+(1[1-9]|[2-9]\d)$/;
 
+export const lostDigits = new CellMistake(
+  'can have lost digits in a spreadsheet: format the column as text, and enter them again',
+);
+
 export function createIntegerParser(settings: CellSettings): CellParser {
   const parseNumber = createNumberParser(toInteger, 'a whole number', settings);
   return (text) => parseDigits(text) ?? parseNumber(text);
@@ -37,7 +40,9 @@ export function createFloatParser(settings: CellSettings, field: SpaceField): Ce
     const id = holdsIds ? fieldTypes[field.type].parseId?.(number) : null;
     if (id != null) return id;
 
-    return isRounded(number) ? explainRoundedFloat(number) : Number(number);
+    if (!isRounded(number)) return Number(number);
+    const advice = 'declare the field as decimal, or round the numbers yourself';
+    return new CellMistake(`would be rounded to ${Number(number)}: ${advice}`);
   }
 
   return createNumberParser(toFloat, 'a number', settings);
@@ -104,10 +109,7 @@ function divideByHundred(number: string): string {
 /** Returns a string of digits if the integer is too large for a JavaScript number. */
 function toInteger(number: string): number | string | CellMistake {
   if (shortInteger.test(number)) return Number(number);
-  if (fractionWithExponent.test(number))
-    return new CellMistake(
-      'can have lost digits in a spreadsheet: format the column as text, and enter them again',
-    );
+  if (fractionWithExponent.test(number)) return lostDigits;
 
   const withoutExponent = toCanonicalNumber(number) ?? '';
   const digits = wholeNumber.exec(withoutExponent)?.[1];

@@ -27,7 +27,7 @@ export const readChoices = {
   apostrophes: ['remove', 'keep'],
   /** Allows an array of PostgreSQL to lose its bounds, such as `[0:1]`. */
   bounds: ['drop'],
-  /** Whether a line with the sums of the rows above it is left out, or is a row. */
+  /** Whether a line with the sums of other rows is left out, or is a row. */
   totals: ['skip', 'keep'],
 } as const;
 

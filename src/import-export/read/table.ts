@@ -137,7 +137,7 @@ export function openJsonTable(json: JsonRecords, options: FileReadOptions, warni
       const kind = isJsonNull(value, markers) ? undefined : getJsonKind(value);
       kinds[index] = kind;
       if (kind === undefined) cells[index] = null;
-      else cells[index] = kind === 'json' ? JSON.stringify(value) : String(unrounded[key]);
+      else cells[index] = typeof value === 'string' ? value : JSON.stringify(unrounded[key]);
     }
     return { line, cells, kinds };
   }

@@ -5,7 +5,8 @@ import type { ReadChoice } from './row-file.js';
 /*
  * Finds the rows of totals in a table by their arithmetic, in one pass. A row "adds up" if one of its amounts is the sum of the rows above
  * it: of all rows, or of those below an earlier row that adds up. A row can also add up by chance, as in 1, 2, 3. So each such row only
- * starts a possible reading of the table, and later rows are tried against several readings.
+ * starts a possible reading of the table, and later rows are tried against several readings. The first line can also have the
+ * sums of all rows below it.
  */
 
 export interface TotalsColumns {
@@ -38,8 +39,17 @@ interface Reading {
 /** The sum that a line has, if `previous` is the right reading of the lines above it. `error` is relative. */
 type Match = Pick<Reading, 'termCount'> & { readonly previous: Reading; readonly error: number };
 
+/** The rows that an amount in `cells` is compared with. `column` counts only the columns of amounts. */
+interface Terms extends Pick<CsvRecord, 'cells'> {
+  readonly sum: number;
+  readonly termCount: number;
+  readonly column: number;
+}
+
 /** A file can have rounded numbers, and the sum of their exact values. */
 const tolerance = 0.001;
+/** Small numbers can be further off, as in 0.33 + 0.33 + 0.33 = 1.00, if the rounding of their last digits explains that. */
+const toleranceOfRounding = 0.05;
 const floatNoise = 1e-12;
 /** Bound the work for each row. */
 const maxReadings = 8;
@@ -50,6 +60,9 @@ const maxFooterLines = 3;
 /** True for a cell such as `17` or `A-1`, and false for a label in any language. */
 const isId = (cell: string | null | undefined): boolean =>
   cell != null && /\d/.test(cell) && !/\s/.test(cell.trim());
+
+const countPlaces = (cell: string | null | undefined): number =>
+  /[.,](\d+)\D*$/.exec(cell ?? '')?.[1]?.length ?? 0;
 
 export class TotalsFinder {
   readonly #columns: TotalsColumns;
@@ -67,6 +80,9 @@ export class TotalsFinder {
   #filledColumns: readonly number[] | null = null;
   #cellsAbove: CsvRecord['cells'] = [];
   #position = 0;
+  #first: { readonly record: CsvRecord; readonly amounts: readonly number[] } | null = null;
+  /** The positions of the columns in which only the first line has no value. */
+  #gapsOfFirst: readonly number[] = [];
 
   constructor(columns: TotalsColumns) {
     this.#columns = columns;
@@ -92,6 +108,7 @@ export class TotalsFinder {
     const amounts = this.#amounts;
     if (!this.#parseAmounts(record)) return false;
 
+    this.#compareWithFirst(record);
     const gap = this.#findGap(cells);
     const hasGap = gap !== undefined;
     const match = this.#findSum(amounts, cells);
@@ -139,6 +156,40 @@ export class TotalsFinder {
     return lines.toReversed();
   }
 
+  /** Returns the first line if it has the sums of all others. Sorted rows such as 3, 2, 1 do that too, so one sum needs a gap beside it. */
+  findLeadingLine(): number | undefined {
+    if (this.#first === null || this.#hasId(this.#first.record.cells)) return undefined;
+
+    const { record, amounts } = this.#first;
+    const sums = amounts.filter((amount, column) => {
+      const sum = (this.#tally[2 * column] ?? 0) - amount;
+      const termCount = (this.#tally[2 * column + 1] ?? 0) - 1;
+      return termCount > 1 && this.#isSum(amount, { sum, termCount, column, cells: record.cells });
+    });
+    return sums.length > (this.#gapsOfFirst.length > 0 ? 0 : 1) ? record.line : undefined;
+  }
+
+  #compareWithFirst(record: CsvRecord): void {
+    const { cells } = record;
+    if (this.#first === null) {
+      this.#first = { record, amounts: [...this.#amounts] };
+      this.#gapsOfFirst = [...cells.keys()].filter((index) => !cells[index]);
+    } else if (this.#gapsOfFirst.some((index) => !cells[index])) {
+      this.#gapsOfFirst = this.#gapsOfFirst.filter((index) => cells[index]);
+    }
+  }
+
+  /** Whole numbers count as exact, and two terms meet a rounded sum too often by chance. */
+  #isSum(amount: number, { sum, termCount, column, cells }: Terms): boolean {
+    const error = Math.abs(amount / sum - 1);
+    if (error <= tolerance) return true;
+    if (!(error <= toleranceOfRounding)) return false;
+
+    const index = this.#columns.amounts[column] ?? 0;
+    const places = Math.max(countPlaces(cells[index]), countPlaces(this.#cellsAbove[index]));
+    return places > 0 && termCount > 2 && Math.round(Math.abs(amount - sum) * 10 ** places) <= termCount / 2;
+  }
+
   /** Returns the reading in which an amount is closest to a sum. Among equally close readings, the evidence decides. */
   #findSum(amounts: readonly number[], cells: CsvRecord['cells']): Match | null {
     let best: Match | null = null;
@@ -152,12 +203,15 @@ export class TotalsFinder {
         let error = Infinity;
         let termCount = 0;
         for (let column = 0; column < amounts.length; column++) {
-          const columnError = Math.abs(
-            (amounts[column] ?? 0) / this.#tallyRows(2 * column, previous, from) - 1,
-          );
-          if (!(columnError <= tolerance)) continue;
+          const amount = amounts[column] ?? 0;
+          const sum = this.#tallyRows(2 * column, previous, from);
+          const columnError = Math.abs(amount / sum - 1);
+          if (!(columnError <= toleranceOfRounding)) continue;
+
+          const terms = { sum, termCount: this.#tallyRows(2 * column + 1, previous, from), column, cells };
+          if (!this.#isSum(amount, terms)) continue;
           error = Math.min(error, columnError);
-          termCount = Math.max(termCount, this.#tallyRows(2 * column + 1, previous, from));
+          termCount = Math.max(termCount, terms.termCount);
         }
         const isCloser = error < (best?.error ?? Infinity) - floatNoise;
         const isAsClose = best !== null && error < best.error + floatNoise;

@@ -67,7 +67,10 @@ export function skipTotals(body: GridBody, roles: ColumnRoles, { options, warnin
       hasOnlyRows ||= records.some(
         (record) => record.line >= firstRowLine && finder.add(record) && isMarkedAsRow(record),
       );
-      return hasOnlyRows ? [] : finder.listLines();
+      if (hasOnlyRows) return [];
+      // An export cannot mark its first row, because it does not know the later rows by then.
+      const leadingLine = isExport ? undefined : finder.findLeadingLine();
+      return leadingLine === undefined ? finder.listLines() : [leadingLine];
     };
   }
 
@@ -103,10 +106,7 @@ export function skipTotals(body: GridBody, roles: ColumnRoles, { options, warnin
 }
 
 function askAboutTotals(lines: readonly number[]): Error {
-  const fact =
-    lines.length === 1
-      ? 'This line has the sum of the rows above it'
-      : `The sums of the rows above them are in ${formatLines(lines)}`;
+  const fact = `The sums of other rows are in ${formatLines(lines)}`;
   const advice = 'use --totals skip to leave out such totals, or --totals keep to import them as rows';
   return createUnreadableError(lines[0] ?? null, `${fact}: ${advice}`, {
     option: 'totals',

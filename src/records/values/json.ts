@@ -11,6 +11,10 @@ const maxDepth = 100;
 const isLongInteger = (value: number): boolean =>
   Math.abs(value) >= 2 ** 53 && value >= -(2 ** 63) && value <= 2 ** 64;
 
+/** True for a number, as JSON has it, that the scalar accepts only in quotes. */
+export const needsString = (number: string): boolean =>
+  isLongInteger(Number(number)) || isRoundedInteger(number);
+
 const longIntegerProblem = 'must give integers beyond 2^53 as strings';
 const infinityProblem = 'must have finite numbers only';
 

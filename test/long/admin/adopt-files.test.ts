@@ -591,7 +591,7 @@ test('a file with a row of totals gets no space', async () => {
     'firms.csv': 'name,n\nShell,5\nEni,6\nTotal,7\n',
   });
   expect(Object.keys(spaces)).toEqual(['firms']);
-  expect(report).toContain('data/sales.csv:4: This line has the sum of the rows above it: use --totals skip');
+  expect(report).toContain('data/sales.csv:4: The sums of other rows are in line 4: use --totals skip');
   expect(report).not.toContain('data/firms.csv');
 });
 

@@ -4,9 +4,9 @@ import { hexPrefix } from '../../../import-export/read/cells.js';
 import { cellsForNull } from '../../../import-export/read/null-markers.js';
 import { parsePostgresArray } from '../../../import-export/read/postgres-arrays.js';
 import { currencyPattern } from '../../../import-export/read/respellings.js';
-import { findRoundedNumberInJson } from '../../../import-export/read/rounded-numbers.js';
 import type { CellKind } from '../../../import-export/read/table.js';
 import type { TypeName } from '../../../records/values/field-types.js';
+import { parseWithLongNumbersAsStrings } from '../../../records/values/json-numbers.js';
 import { normalizeText, normalizeWithoutTrimming } from '../../../records/values/texts.js';
 import { NumberProfile, type Cell } from './number-profile.js';
 import { createProbe, isJsonType, TypeCandidate, type CellType, type ProbeResult } from './probes.js';
@@ -134,5 +134,5 @@ function suitsType(type: TypeName, text: string, value: ProbeResult): boolean {
 
   // `any` also takes plain words and numbers.
   const hasBrackets = /^\s*[[{]/.test(text);
-  return hasBrackets && findRoundedNumberInJson(text) === null;
+  return hasBrackets && parseWithLongNumbersAsStrings(text.trim()) === undefined;
 }

@@ -112,18 +112,12 @@ function multiplyByHundred(value: number): string {
   return toCanonicalNumber(product) ?? product;
 }
 
-/** `stored` is the text of the number in the file. */
-export function formatNumberCell(stored: string, format: NumberFormat): string {
-  const value = Number(stored);
+export function formatNumberCell(value: number, format: NumberFormat): string {
   if (format.kind === 'percent') return `${multiplyByHundred(roundNoise(value))}%`;
   if (format.kind === 'number' && format.condition?.holds(value) === false)
-    return formatNumberCell(stored, format.condition.otherwise);
+    return formatNumberCell(value, format.condition.otherwise);
 
-  const isPlainInteger = /^-?\d+$/.test(stored);
-  // The exponent shows the parser of integers that digits can be lost.
-  if (!isPlainInteger && Math.abs(value) >= 10 ** significantDigits) return value.toExponential();
-
-  const text = isPlainInteger ? stored : String(roundNoise(value));
+  const text = String(Number.isInteger(value) ? value : roundNoise(value));
   if (format === generalFormat || format.kind !== 'number') return text;
 
   const [, sign = '', integer, fraction = ''] = /^(-?)(\d+)(?:\.(\d+))?$/.exec(text) ?? [];
@@ -134,19 +128,27 @@ export function formatNumberCell(stored: string, format: NumberFormat): string {
 }
 
 const msPerDay = 86_400_000;
-const epochs = { 1900: Date.UTC(1899, 11, 30), 1904: Date.UTC(1904, 0, 1) };
+const epochs = { 1899: Date.UTC(1899, 11, 30), 1900: Date.UTC(1899, 11, 30), 1904: Date.UTC(1904, 0, 1) };
 
-/** The year from which a workbook counts its days. Excel for the Mac has long used 1904. */
+/**
+ * The year from which a workbook counts its days. Excel counts from 1900, with a 29 February that did not exist. LibreOffice counts from
+ * 1899 without that day, so both agree from March 1900 on. Excel for the Mac has long used 1904.
+ */
 export type DateSystem = keyof typeof epochs;
+
+const falseLeapDay = 60;
+
+/** True for a count of days that LibreOffice and Excel show as different dates. */
+export const isDisputedDay = (days: number): boolean => days >= 1 && days < falseLeapDay + 1;
 
 /** Returns `2026-01-31`, `2026-01-31 13:05:00` or `13:05:00`. Returns null if the count of days is outside the years 0 to 9999. */
 export function formatDateCell(days: number, { kind }: NumberFormat, dateSystem: DateSystem): string | null {
   if (kind === 'duration') return days < 0 ? `-${formatDuration(-days)}` : formatDuration(days);
   if (kind === 'time' && days >= 0 && days < 366) return formatDuration(days);
 
-  // Excel counts a 29 February 1900, which did not exist. The epoch is right for all later days.
-  const isBeforeFalseLeapDay = dateSystem === 1900 && days >= 1 && days < 60;
-  const date = new Date(epochs[dateSystem] + Math.round((isBeforeFalseLeapDay ? days + 1 : days) * msPerDay));
+  const isShifted = dateSystem === 1900 && isDisputedDay(days);
+  if (isShifted && days >= falseLeapDay) return '1900-02-29';
+  const date = new Date(epochs[dateSystem] + Math.round((isShifted ? days + 1 : days) * msPerDay));
   const year = date.getUTCFullYear();
   if (!(year >= 0 && year <= 9999)) return null;
 

@@ -21,6 +21,8 @@ export interface SheetEntry {
 export interface WorkbookIndex {
   readonly sheets: readonly SheetEntry[];
   readonly dateSystem: DateSystem;
+  /** False if the file names neither its date system nor a spreadsheet whose system is known. */
+  readonly isDateSystemKnown: boolean;
   /** True if the program that wrote the file has left its formulas to the spreadsheet that opens it. */
   readonly needsCalculation: boolean;
   readonly stringsPath: string | undefined;
@@ -79,6 +81,8 @@ async function findWorkbookPath(archive: Archive): Promise<string> {
   return path;
 }
 
+const dateSystemsByProgram = new Map<string, DateSystem>(Object.entries({ xl: 1900, Calc: 1899 } as const));
+
 /** Rejects with UnreadableFileError. */
 export async function readWorkbookIndex(archive: Archive): Promise<WorkbookIndex> {
   const workbookPath = await findWorkbookPath(archive);
@@ -87,10 +91,11 @@ export async function readWorkbookIndex(archive: Archive): Promise<WorkbookIndex
   const pathsById = new Map(worksheets.map(({ id, path }) => [id, path]));
 
   const sheets: SheetEntry[] = [];
-  let dateSystem: DateSystem = 1900;
+  let dateSystem: DateSystem | undefined;
   let needsCalculation = false;
   await readXml(archive.readText(workbookPath), {
     onOpen(name, getAttributes) {
+      if (name === 'fileVersion') dateSystem ??= dateSystemsByProgram.get(getAttributes()['appName'] ?? '');
       if (name === 'workbookPr' && /^(1|true)$/.test(getAttributes()['date1904'] ?? '')) dateSystem = 1904;
       if (name === 'calcPr') needsCalculation = /^(1|true)$/.test(getAttributes()['fullCalcOnLoad'] ?? '');
       if (name !== 'sheet') return;
@@ -107,7 +112,8 @@ export async function readWorkbookIndex(archive: Archive): Promise<WorkbookIndex
   const findPath = (wanted: string) =>
     relationships.find(({ type, path }) => type === wanted && archive.has(path))?.path;
   const paths = { stringsPath: findPath('sharedStrings'), stylesPath: findPath('styles') };
-  return { sheets, dateSystem, needsCalculation, ...paths };
+  const isDateSystemKnown = dateSystem !== undefined;
+  return { sheets, dateSystem: dateSystem ?? 1900, isDateSystemKnown, needsCalculation, ...paths };
 }
 
 /** Bounds the memory. A workbook whose cells use more strings exceeds the size limit anyway. */

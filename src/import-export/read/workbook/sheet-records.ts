@@ -2,12 +2,21 @@
 import { isBlank, type CellKind, type CsvRecord } from '../csv-records.js';
 import { createUnreadableError, formatLines, maxFileBytes, quoteExcerpt } from '../row-file.js';
 import { createDamagedError, createTooLargeError } from './archive.js';
-import { formatDateCell, formatNumberCell, generalFormat, type NumberFormat } from './number-formats.js';
+import {
+  formatDateCell,
+  formatNumberCell,
+  generalFormat,
+  isDisputedDay,
+  type NumberFormat,
+} from './number-formats.js';
 import type { WorkbookIndex } from './parts.js';
 import { parseXml, StringCollector, type Attributes, type XmlListener } from './xml.js';
 
 /** What the cells of a sheet refer to. */
-export interface SheetContext extends Pick<WorkbookIndex, 'dateSystem' | 'needsCalculation'> {
+export interface SheetContext extends Pick<
+  WorkbookIndex,
+  'dateSystem' | 'isDateSystemKnown' | 'needsCalculation'
+> {
   readonly strings: readonly string[];
   readonly formats: readonly NumberFormat[];
   readonly warnings: Set<string>;
@@ -30,6 +39,9 @@ interface Cell {
 }
 
 const currencySymbol = /\p{Sc}/u;
+
+const disputedDayWarning =
+  'Dates before March 1900 are read as Excel shows them. If your spreadsheet shows them a day earlier, enter them as text';
 
 /** Returns 0 for `A1`, and 27 for `AB7`. */
 function parseColumnIndex(reference: string): number {
@@ -208,19 +220,21 @@ class SheetListener implements XmlListener {
     const value = Number(stored);
     if (!Number.isFinite(value)) return { text: stored, kind: 'string' };
 
-    const { formats, dateSystem } = this.#context;
+    const { formats, dateSystem, isDateSystemKnown, warnings } = this.#context;
     const format = formats[Number(this.#cellAttributes['s'] ?? 0)] ?? generalFormat;
     if (format.kind === 'number' && format.unit) {
       this.#noteUnit(format.unit);
       // No field for numbers accepts this text, so the amounts of two units are never merged.
       if (format.unit !== this.#units.get(this.#columnIndex))
-        return { text: `${formatNumberCell(stored, format)} (${format.unit})`, kind: 'string' };
+        return { text: `${formatNumberCell(value, format)} (${format.unit})`, kind: 'string' };
     }
     const isDate = format.kind !== 'number' && format.kind !== 'percent';
     const date = isDate ? formatDateCell(value, format, dateSystem) : null;
+    if (!isDateSystemKnown && date?.startsWith('1900-') && isDisputedDay(value))
+      warnings.add(disputedDayWarning);
     if (date !== null) return { text: date, kind: /^\d{4}-/.test(date) ? 'date' : 'string' };
 
-    const text = formatNumberCell(stored, format);
+    const text = formatNumberCell(value, format);
     const isRounded = format.kind !== 'percent' && Number(text) !== value;
     return isRounded ? { text, kind: 'number', float: String(value) } : { text, kind: 'number' };
   }

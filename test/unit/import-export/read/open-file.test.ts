@@ -151,7 +151,7 @@ describe('JSON Lines', () => {
     ['{"id":1},\n{"id":2}', 'must be one object in valid JSON'],
     ['{"nme":1}', '1 nme: "nme" is not a field of things'],
     ['{"fullName":"a","full_name":"b"}', '1 full_name: "full_name" is the same field as "fullName"'],
-    ['{"fullName":[1]}', '1 fullName: "[…]" must be a single value'],
+    ['{"fullName":[1]}', '1 fullName: "[1]" must be a single value'],
     ['{"id":1}\n{"#INCOMPLETE":"x"}', '2 null: The export that wrote this file has failed here'],
   ])('%j is refused with its line and the fix', async (content, message) => {
     expect((await read(space, content, { format })).messages).toEqual([expect.stringContaining(message)]);

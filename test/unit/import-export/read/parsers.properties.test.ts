@@ -7,7 +7,6 @@ import {
   type CsvDialect,
   type CsvRecord,
 } from '../../../../src/import-export/read/csv-records.js';
-import { quoteLongNumbers } from '../../../../src/import-export/read/json-text.js';
 
 const plain: CsvDialect = { delimiter: ',', isPadded: false };
 const runs = { numRuns: 1000 };
@@ -66,17 +65,6 @@ test('a line with stray quotes is read or refused as by csv-parse', async () => 
       () => 'refused',
     );
     expect(result).toEqual(parseWithLibrary(line));
-  });
-  await fc.assert(property, runs);
-});
-
-test('a long number of JSON keeps its digits, and a string that looks like one stays unchanged', async () => {
-  const numbers = fc.stringMatching(/^-?[1-9]\d{15,25}(\.\d{1,5})?$/);
-  const property = fc.property(textOf('"', '\\', ':', '12345678901234567891'), numbers, (text, number) => {
-    const parsed = JSON.parse(
-      quoteLongNumbers(`{"text":${JSON.stringify(text)},${JSON.stringify(text)} : ${number}}`),
-    );
-    expect([parsed.text, String(parsed[text])]).toEqual([text, number]);
   });
   await fc.assert(property, runs);
 });

@@ -29,6 +29,11 @@ describe.each<[string, readonly number[]]>([
   ['name;price\nTea;1.000,50 €\nMilk;6,25 €\nSumme:;1.006,75 €', [4]],
   ['name,price\nTea,5\nMilk,6\nTotal,11\nExported today,0', [4]],
   ['name,price\nTea,33.33\nMilk,33.33\nGrand total,66.67', [4]],
+  ['name,price\na,0.33\nb,0.33\nc,0.33\nTotal,1.00', [5]],
+  ['name;price\na;0,17\nb;0,17\nc;0,17\nd;0,17\ne;0,17\nf;0,17\nTotal;1', [8]],
+  ['name,size,price\n,12,7.25\na,1,2.5\nc,7,1.25\nb,4,3.5', [2]],
+  ['name,size,price\nTotal,12,7.25\na,1,2.5\nc,7,1.25\nb,4,3.5', [2]],
+  ['name,price\n,1.00\na,0.33\nb,0.33\nc,0.33', [2]],
   ['name,price,size\nTea,5,2\nMilk,6,4\nAll,5.5,6', [4]],
   ['name,price,note\nTea,5,a\nMilk,6,b\nSum,11,\nMean,5.5,', [4]],
   ['name,price\na,1\nb,2\nc,3\nd,4\nSum,10\nMean,2.5', [6]],
@@ -75,6 +80,12 @@ test.each([
   'name,price\nShell,5\nEni,0\nTotal,5',
   'name,price\na,1\nb,2\nc,3\nd,4',
   'name,price\na,1\nb,1\nc,1\nd,1',
+  'name,price\na,50\nb,30\nc,20',
+  'name,price,note\na,3,\nb,2,\nc,1,x',
+  'id,name,price,size\n1,a,3,3\n2,b,2,2\n3,c,1,1',
+  'name,price\na,33\nb,33\nc,33\nd,100',
+  'name,price\na,0.33\nb,0.33\nc,0.33\nd,1.02',
+  'name,price\na,0.50\nb,0.49\nc,1.00',
   'id,name,price\n1,a,1\n2,b,2\n3,c,3',
   'number,name,price\n1,a,1\n2,b,2\n3,c,3',
   'name,parent_id\nAlien,1\nBrazil,1\nTotal Recall,2',
@@ -190,6 +201,29 @@ describe('an export is never doubted', () => {
       await fc.assert(property, { numRuns: 40 });
     },
   );
+
+  test('as CSV whose first row adds up', async () => {
+    const encoder = encoderFactories.csv(columns, new Map());
+    const rows = [3, 2, 1].map((amount) => ['a', String(amount), amount]);
+    expect(await read(space, encoder.head + encoder.encodeRows(rows))).toMatchObject({
+      lines: [2, 3, 4],
+      messages: [],
+    });
+  });
+
+  test.each(['#N/A', '#DIV/0!', 'NULL'])('with the string %s', async (note) => {
+    const withNote = space.fields.slice(1, 5).map((field) => ({ field, title: field.graphqlName }));
+    const rows = [['a', '1', null, note]];
+    const files = (['csv', 'jsonl'] as const).map((format) => {
+      const encoder = encoderFactories[format](withNote, new Map());
+      return read(space, encoder.head + encoder.encodeRows(rows), { format });
+    });
+    const workbook = await buffer(
+      encodeWorkbook(Readable.from([rows]), { name: 'things', columns: withNote }),
+    );
+    for (const { values, warnings } of await Promise.all([...files, read(space, workbook)]))
+      expect([values[0]?.[4], warnings]).toEqual([note, []]);
+  });
 
   test('as a workbook that begins with numbers', async () => {
     const rows = [

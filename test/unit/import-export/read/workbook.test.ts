@@ -40,12 +40,12 @@ test.each([
   ['12.345', '0.00', '12.345'],
   ['7', '0" days"', '7'],
   ['0.5288', '0.00%', '52.88%'],
-  ['1.23456789012346E+018', '0', '1.23456789012346e+18'],
+  ['1.23456789012346E+018', '0', '1234567890123460000'],
   ['45740', 'dd/mm/yy', '2025-03-24'],
   ['45740.5451388889', 'yyyy-mm-dd hh:mm', '2025-03-24 13:05:00'],
   ['0.5451388889', 'h:mm', '13:05:00'],
   ['1', 'yyyy-mm-dd', '1900-01-01'],
-  ['1e20', 'yyyy-mm-dd', '1e+20'],
+  ['1e20', 'yyyy-mm-dd', '100000000000000000000'],
 ])('the number %s with the format %s is read as %s', async (stored, format, text) => {
   expect(await readCell(`<c s="1"><v>${stored}</v></c>`, { formats: [format] })).toBe(text);
 });
@@ -54,6 +54,61 @@ test('a workbook can count its days from 1904', async () => {
   expect(await readCell('<c s="1"><v>44278</v></c>', { formats: ['d.m.yyyy'], is1904: true })).toBe(
     '2025-03-24',
   );
+});
+
+test.each([
+  ['Calc', '1', '1899-12-31'],
+  ['Calc', '2.5', '1900-01-01 12:00:00'],
+  ['Calc', '60', '1900-02-28'],
+  ['Calc', '61', '1900-03-01'],
+  ['Calc', '-18095', '1850-06-15'],
+  ['xl', '59', '1900-02-28'],
+  ['xl', '60', '1900-02-29'],
+  ['xl', '61', '1900-03-01'],
+])('in a workbook of %s, the day %s is %s', async (appName, days, date) => {
+  expect(await readCell(`<c s="1"><v>${days}</v></c>`, { formats: ['d.m.yyyy'], appName })).toBe(date);
+});
+
+test.each([
+  ['other', '1', 1],
+  ['other', '61', 0],
+  ['xl', '1', 0],
+  ['Calc', '1', 0],
+])('in a workbook of %s, the day %s gets %i warnings', async (appName, days, count) => {
+  const rows = [textCells('name'), `<c s="1"><v>${days}</v></c>`];
+  const { warnings } = await read(
+    space,
+    zipOf(workbookParts({ A: rows }, { formats: ['d.m.yyyy'], appName })),
+  );
+  expect(warnings.filter((warning) => warning.includes('before March 1900'))).toHaveLength(count);
+});
+
+const readNumber = (type: string, stored: string, ignore: readonly string[] = []) =>
+  read(
+    spaceWith(
+      { name: 'name', type: 'string' },
+      { name: 'value', type, ...(type === 'integer' && { max: 2 ** 63, min: -(2 ** 63) }) },
+    ),
+    zipOf(workbookParts({ A: [textCells('name', 'value'), `${textCells('a')}<c><v>${stored}</v></c>`] })),
+    { ignore },
+  );
+
+test.each(['9007199254740990', '-4111111111111110', '12345678901234600', '4E+015', '1.23456789012346E+018'])(
+  'the number %s can have been rounded, so only a float takes it',
+  async (stored) => {
+    for (const type of ['integer', 'decimal', 'string', 'any'])
+      expect((await readNumber(type, stored)).messages).toEqual([
+        expect.stringContaining('can have lost digits'),
+      ]);
+    expect((await readNumber('double', stored)).values).toEqual([[undefined, 'a', Number(stored)]]);
+    expect((await readNumber('integer', stored, ['value'])).messages).toEqual([]);
+  },
+);
+
+test('a number of 15 digits is exact', async () => {
+  expect((await readNumber('integer', '999999999999999')).values).toEqual([
+    [undefined, 'a', 999_999_999_999_999],
+  ]);
 });
 
 test('a string has all its runs and escapes, but not its pronunciation', async () => {
@@ -124,6 +179,7 @@ test('a row of empty strings does not widen the table', async () => {
     keepsBlankRows: false,
     keepsTotals: false,
     dateSystem: 1900,
+    isDateSystemKnown: true,
     needsCalculation: false,
     warnings: new Set(),
   });
@@ -141,7 +197,7 @@ test('an export keeps the string NULL, and the format of each cell in a column',
   const content = await buffer(encodeWorkbook(Readable.from([rows]), { name: 'things', columns }));
   expect(await read(space, content)).toMatchObject({
     values: rows.map((row) => [undefined, ...row]),
-    warnings: [expect.stringContaining('is read as a string')],
+    warnings: [],
   });
 });
 

@@ -38,6 +38,8 @@ interface WorkbookOptions {
   readonly strings?: readonly string[];
   readonly hidden?: string;
   readonly is1904?: boolean;
+  /** The program that has saved the workbook. */
+  readonly appName?: string;
 }
 
 const relationship = (id: string, type: string, target: string): string =>
@@ -46,7 +48,7 @@ const relationship = (id: string, type: string, target: string): string =>
 /** Returns the parts of a workbook. `sheets` has the XML of the cells of each row, by the name of the sheet. */
 export function workbookParts(
   sheets: Readonly<Record<string, readonly string[]>>,
-  { formats = [], strings = [], hidden, is1904 = false }: WorkbookOptions = {},
+  { formats = [], strings = [], hidden, is1904 = false, appName = 'xl' }: WorkbookOptions = {},
 ): Record<string, string> {
   const names = Object.keys(sheets);
   const entries = names.map(
@@ -66,7 +68,7 @@ export function workbookParts(
   return {
     '_rels/.rels': `<Relationships>${relationship('w', 'officeDocument', 'xl/workbook.xml')}</Relationships>`,
     'xl/_rels/workbook.xml.rels': `<Relationships>${relationships.join('')}</Relationships>`,
-    'xl/workbook.xml': `<workbook><workbookPr date1904="${is1904}"/><sheets>${entries.join('')}</sheets></workbook>`,
+    'xl/workbook.xml': `<workbook><fileVersion appName="${appName}"/><workbookPr date1904="${is1904}"/><sheets>${entries.join('')}</sheets></workbook>`,
     'xl/styles.xml': `<styleSheet><numFmts>${codes.join('')}</numFmts><cellXfs><xf numFmtId="0"/>${styles.join('')}</cellXfs></styleSheet>`,
     'xl/strings.xml': `<sst>${strings.map((string) => `<si>${string}</si>`).join('')}</sst>`,
     ...Object.fromEntries(sheetParts),
