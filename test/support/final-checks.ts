@@ -27,7 +27,7 @@ export async function expectCleanLogs(cluster: PrivateCluster, expected?: RegExp
 }
 
 /**
- * Fails unless each replica set of which a majority still answers serves every kind of request, and its nodes have kept current
+ * Fails unless each replica set with a declaration, of which a majority still answers, serves every kind of request, and its nodes have kept current
  * catalogs.
  */
 export async function expectRequestsToWork(cluster: PrivateCluster): Promise<void> {
@@ -35,7 +35,8 @@ export async function expectRequestsToWork(cluster: PrivateCluster): Promise<voi
   for (const { name, nodes } of replicaSets) {
     const statuses = () => cluster.truth(nodes.map((node) => node.name));
     const answering = await statuses();
-    if (answering.length <= nodes.length / 2) continue;
+    const hasDeclaration = answering.some(({ declaration }) => declaration !== undefined);
+    if (answering.length <= nodes.length / 2 || !hasDeclaration) continue;
     await waitFor(`${name} serves every kind of request after the test`, async () => {
       const leader = (await statuses()).find(({ writable }) => writable);
       if (leader === undefined) throw new Error('It has no leader');

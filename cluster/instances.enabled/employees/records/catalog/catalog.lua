@@ -38,7 +38,7 @@ Catalog.__index = Catalog
 ---@field mistakes table[] The problems that the parser has found.
 ---@field changed_meanings table<string, string> A message for each space in which a name would lead to other data than before.
 ---@field share string Says which buckets this shard has.
----@field own Catalog? The catalog of this node's config.yaml, if `declared` is another declaration.
+---@field own Catalog? The catalog of this node's declaration, if `declared` is another declaration.
 ---@field is_older boolean? True if `declared` is older than the declaration of this node.
 ---@field outline NamedSpace[]? The names and the field order of a gateway whose full declaration is unknown (releases/gateways.lua).
 ---@field outline_meanings table<string, string>? Like `changed_meanings`, for the outline.

@@ -1,6 +1,6 @@
 -- Decides which fields have a collation. In a space of this project, the format says so, as `compared_by`: Tarantool would
 -- pass a `collation` on to new indexes. The leader sets it when the indexes are complete (schema/space_schema.lua). So all
--- nodes change their order at the same point of the log, whatever each of them declares.
+-- nodes change their order at the same point of the log.
 --
 -- Each function takes a bound space, and returns one whose fields have those collations, and types that sort by them. Only a result of
 -- the functions named copy_as_...() may be changed.
@@ -9,18 +9,6 @@ local declared_space = require('records.declaration.declared_space')
 local formats = require('records.catalog.formats')
 
 local collated_fields = {}
-
--- For a reload of config.yaml, which asks for its collations again. `parsed` is {name -> space}.
-function collated_fields.forget_replacements(parsed)
-    for _, space in pairs(parsed) do
-        local states = space.memo.collation_states
-        for field, state in pairs(states) do
-            if state == 'replaced' then
-                states[field] = nil
-            end
-        end
-    end
-end
 
 -- Gives a single field a collation, which can be nil, and the type that sorts by it.
 function collated_fields.set_collation(field, name)
@@ -51,25 +39,13 @@ local function with_collations(declared, collations)
     return has_none and declared or copy_with(declared, collations)
 end
 
--- A declared field has a state once this node has seen it stored as declared: 'applied', or 'replaced' if it has another collation by now.
-local function update_state(states, field, stored)
-    if stored.compared_by == field.collation then
-        states[field.origin] = 'applied'
-    elseif states[field.origin] ~= nil then
-        states[field.origin] = 'replaced'
-    end
-end
-
--- A field that is not stored yet has its declared collation. Updates the states of the fields.
+-- A field that is not stored yet has its declared collation.
 local function read_stored_collations(declared)
     local format = formats.read_shared(declared.name)
     local collations = list_declared_collations(declared)
     for _, field in ipairs(declared.fields) do
         local stored = format[field.number]
         if stored ~= nil then
-            if not field.is_hidden then
-                update_state(declared.memo.collation_states, field, stored)
-            end
             collations[field.number] = stored.compared_by
         end
     end
@@ -101,12 +77,11 @@ function collated_fields.with_awaited_collations(fields)
     return is_any_awaited and copies or nil
 end
 
--- What this node stores as the leader. It does not undo the change of another leader, whose declaration is newer: during
--- a release, the order would change with each election.
+-- What the leader stores: a hidden field keeps its collation.
 function collated_fields.as_wanted(declared)
     local collations = read_stored_collations(declared)
     for _, field in ipairs(declared.fields) do
-        if not field.is_hidden and declared.memo.collation_states[field.origin] == nil then
+        if not field.is_hidden then
             collations[field.number] = field.collation
         end
     end

@@ -16,7 +16,6 @@ local binary = require('records.values.binary')
 local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
 local catalog = require('records.catalog.catalog')
-local collated_fields = require('records.catalog.collated_fields')
 local comparisons = require('records.catalog.comparisons')
 local declarations = require('records.catalog.declarations')
 local formats = require('records.catalog.formats')
@@ -61,7 +60,6 @@ function spaces.configure(loaded, found)
     spaces.all = loaded.all
     mistakes = found
     drop_catalogs()
-    collated_fields.forget_replacements(spaces.parsed)
     formats.allow_editing()
 end
 

@@ -3,7 +3,7 @@
 -- harmless. A row whose words are not indexed yet has one entry with the word PENDING, which makes it a candidate of every search.
 -- A row that can have entries of unknown former words has one entry with the word STALE, which no search reads.
 --
--- Every leader keeps all stored word indexes current (storage/word_entries.lua), whatever its config.yaml says.
+-- Every leader keeps all stored word indexes current (storage/word_entries.lua), also those that are no longer declared.
 local binding = require('records.catalog.binding')
 local digest = require('digest')
 local fun = require('fun')

@@ -233,7 +233,7 @@ function recorder.configure(declared)
     attach_to_buckets()
     space_trigger = space_trigger or box.space._space:on_replace(attach_when_created)
     if not box.info.ro and log.index() ~= nil then
-        -- A reload: the mark must precede the first write that is not recorded.
+        -- A release: the mark must precede the first write that is not recorded.
         fibers.start_now('change_marks', recorder.mark_spaces)
     end
 end

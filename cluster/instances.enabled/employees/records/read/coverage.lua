@@ -53,7 +53,7 @@ function coverage.check_whole(space)
     if space.sharding_key == nil and not buckets.is_home() then
         error(buckets.wrong_bucket(), 0)
     elseif space.sharding_key ~= nil and not buckets.has_all() then
-        validation.lack(space.name .. ' is sharded: restart the gateway with the config.yaml of the nodes')
+        validation.lack(space.name .. ' is sharded: restart the gateway with the released config.yaml')
     end
 end
 

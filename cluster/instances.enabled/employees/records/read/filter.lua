@@ -225,7 +225,7 @@ end
 -- A gateway whose declaration lacks the rules would show all rows.
 function filter.require_access(space, access)
     if space.has_rules and access == nil then
-        local text = '%s has rules by row, which this gateway lacks: give it this config.yaml, and send it SIGHUP'
+        local text = '%s has rules by row, which this gateway lacks: give it the released config.yaml, and send it SIGHUP'
         validation.explain(text:format(space.declared_name))
     end
 end

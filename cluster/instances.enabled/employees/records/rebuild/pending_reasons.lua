@@ -54,7 +54,7 @@ function pending_reasons.complete(reply)
     return reply
 end
 
---- Returns the pending constraints of the config.yaml of this node, for `employee-gateway check`. Nil on a follower.
+--- Returns the pending constraints of the declaration of this node, for `employee-gateway check`. Nil on a follower.
 ---@return {name: string, has_stopped: boolean}[]?
 function pending_reasons.report()
     if not leadership.may_write() then

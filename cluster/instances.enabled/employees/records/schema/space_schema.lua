@@ -267,14 +267,6 @@ local function switch_collations(space)
     end
 end
 
-local function report_other_collations(declared, space, found)
-    for number, field in ipairs(declared.fields) do
-        if field.collation ~= space.fields[number].collation then
-            table.insert(found, problems.new(space, number, 'another leader has changed its collation; release the current config.yaml'))
-        end
-    end
-end
-
 -- Adds the field of catalog/bucket_field.lua, and the index by which vshard finds the rows of a bucket.
 local function make_movable(declared)
     local existing = box.space[declared.name]
@@ -296,7 +288,6 @@ end
 -- Creates the space with its fields, indexes and initial rows. Adds problems to `found`.
 function space_schema.ensure(declared, found)
     local space = collated_fields.as_wanted(declared)
-    report_other_collations(declared, space, found)
     local is_created = attempts.run(found, space, nil, 'space', function()
         ownership.claim(space.name)
         extend_format(space, internal_spaces.create(space.name))

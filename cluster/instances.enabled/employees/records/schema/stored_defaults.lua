@@ -1,7 +1,7 @@
 -- Stores defaults in the rows that lack a value, on the leader. A read supplies a default by itself, but an index sorts and compares only
 -- stored values, and `default: now` becomes a fixed time only when it is stored.
 --
--- A row lacks a value if it is older than the default, or if another program or a leader with another declaration has written it. An index
+-- A row lacks a value if it is older than the default, or if another program or a gateway with another declaration has written it. An index
 -- that begins with the field finds such rows (schema/space_schema.lua). For the other fields, this module reads all rows: those of a small
 -- space in each pass of the schema, and those of a large space until schema/verified_fields.lua has a mark.
 local backfill = require('records.storage.backfill')

@@ -58,8 +58,7 @@ local function create_word_index(name, definition)
     end)
 end
 
--- Returns {name of an index -> {space, definition}} for the config.yaml of this node, and for each version of that file that gateways
--- can still have.
+-- Returns {name of an index -> {space, definition}} for the declaration of this node, and for each one that gateways can still have.
 local function collect_wanted_indexes()
     local declarations = {spaces.declared()}
     for _, declaration in ipairs(spaces.other_declarations()) do
