@@ -13,6 +13,7 @@ import { shopOperations, shopSpaces } from './clients/shop.js';
 import { holdSpaces } from './clocks/holds.js';
 import { RunningCluster, type TargetCluster } from './faults/running-cluster.js';
 import { largeSpaces } from './large/large-writes.js';
+import { basketSpaces } from './sums/basket-trial.js';
 import { jarSpaces } from './sums/sum-trial.js';
 import { paymentSpaces } from './tasks/payments.js';
 import { tillSpaces } from './tasks/undo-trial.js';
@@ -61,7 +62,16 @@ const withSettingsForFaults: Adjust = (config) => {
 
 function declareSpaces(config: Parameters<Adjust>[0]): void {
   const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
-  const workloads = [shopSpaces, ledgerSpaces, paymentSpaces, tillSpaces, holdSpaces, largeSpaces, jarSpaces];
+  const workloads = [
+    shopSpaces,
+    ledgerSpaces,
+    paymentSpaces,
+    tillSpaces,
+    holdSpaces,
+    largeSpaces,
+    jarSpaces,
+    basketSpaces,
+  ];
   for (const [name, space] of workloads.flatMap((each) => Object.entries<object>(each))) {
     if (name in spaces) throw new Error(`Two workloads declare the space ${name}`);
     spaces[name] = space;

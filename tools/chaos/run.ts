@@ -31,6 +31,7 @@ import { SeparateGateway } from './processes/separate-gateway.js';
 import { killInRebuild } from './rebuild.js';
 import type { RunContext } from './run-context.js';
 import { starve } from './starvation.js';
+import { BasketTrial } from './sums/basket-trial.js';
 import { SumTrial } from './sums/sum-trial.js';
 import { TaskTrial } from './tasks/task-trial.js';
 import { UndoTrial } from './tasks/undo-trial.js';
@@ -106,21 +107,21 @@ export async function runFaults(options: RunOptions) {
   const other = load.isPrivate ? await startGateway('other-gateway', options, releases) : null;
   const queries = other && startLiveQueries([served.url, other.url], load.clients.counterId);
   releases.defer(async () => queries?.stop());
-  const sums = other && (await startSumTrial(options, other));
+  const sumTrials = other === null ? [] : await startSumTrials(options, other);
   const trial = other && (await startArchiveTrial(options, other, releases));
   const taskTrials = await startTaskTrials(options, releases);
   const large = await startLargeWrites(options, releases);
   const series = await FaultSeries.start('clients', site, large?.bursts ?? null);
   let injecting = injectFaults(options, series, load, lighter);
   injecting = large?.writes.writeDuring(injecting) ?? injecting;
-  injecting = sums?.readDuring(injecting) ?? injecting;
+  for (const sumTrial of sumTrials) injecting = sumTrial.readDuring(injecting);
   for (const taskTrial of taskTrials) injecting = taskTrial.disturbDuring(injecting);
   const injected = await (trial?.disturbDuring(injecting) ?? injecting);
   const isInterrupted = signal.aborted;
   await cluster.restart(...cluster.names);
   const largeChecks = large === null ? [] : [await large.writes.finish()];
   const backupChecks = large === null ? [] : [large.bursts.checkBackups()];
-  const sumChecks = sums === null ? [] : [await sums.finish()];
+  const sumChecks = await Promise.all(sumTrials.map(async (sumTrial) => sumTrial.finish()));
   const recovered = await recover(target, load, series);
   const feed = (await liveLists?.finish(served.createApi())) ?? null;
   const liveQueries = (await queries?.finish(served.client)) ?? [];
@@ -204,10 +205,10 @@ async function startLoad({ plan, target }: RunOptions, served: Served, releases:
   return { gateway, client, api, history, isPrivate, clients, stopClients };
 }
 
-/** Resolves to null for the drill, whose times the reads would disturb. */
-async function startSumTrial({ plan, target: { cluster } }: RunOptions, { url }: Served) {
-  if (plan.mode !== 'chaos' || !(cluster instanceof PrivateCluster)) return null;
-  return SumTrial.start({ cluster, url, seed: plan.seed });
+/** Resolves to no trial for the drill, whose times the reads would disturb. */
+async function startSumTrials({ plan, target: { cluster } }: RunOptions, { url }: Served) {
+  if (plan.mode !== 'chaos' || !(cluster instanceof PrivateCluster)) return [];
+  return [await SumTrial.start({ cluster, url, seed: plan.seed }), new BasketTrial(url, plan.seed)];
 }
 
 /** Resolves to null for a run without `--archive`. */

@@ -57,6 +57,7 @@ test(
     expect(report.includes('killed in the phases created, copying, complete, swapping')).toBe(hasRebuild);
     expect(run.elections).toBeGreaterThan(1);
     expect(report).toMatch(/cause of [1-9]\d* losses of the leader/);
+    expect(report).toMatch(/\d{2,} on leaders and \d{2,} on followers, in (?:[2-9]|\d{2,}) terms/);
     expect(run.comparison.basis).toMatch(/^3 nodes have the same rows/);
     expect(run.api.acknowledgedAt.length, report).toBeGreaterThan(100);
     expect(report).toMatch(/\d{3,} changes, as \d+ events at 4 subscribers with \d{2,} reconnects/);

@@ -5,6 +5,7 @@ import { SeededRandom } from '../../testkit/random.js';
 import { repeatUntilAborted } from '../../testkit/repeat-until-aborted.js';
 import { waitFor } from '../../testkit/wait-for.js';
 import type { Check } from '../checks/check.js';
+import { passingCodes, patienceMs, readPatiently } from './patient-reads.js';
 
 /* Transfers keep the total of all jars. So each sum and each export must have that total, whatever happens while it is read. */
 
@@ -24,10 +25,6 @@ const total = jarCount * firstBalance;
 const rowsPerFill = 1_000;
 const transferClientCount = 2;
 const pausesMs = { transfer: 10, sum: 100, export: 500 };
-/** Longer than any series of faults without a leader. */
-const patienceMs = 90_000;
-/** The codes with which a read may fail during a fault. */
-const passingCodes: ReadonlySet<string> = new Set(['CLUSTER_UNAVAILABLE', 'DEADLINE_EXCEEDED', 'OVERLOADED']);
 
 const fillJars = `box.atomic(function(first)
     for id = first, first + ${rowsPerFill - 1} do box.space.jars:replace({id, ${firstBalance}}) end
@@ -125,11 +122,10 @@ export class SumTrial {
     // The condition matches all rows, and makes the sum follow the index in which the transfers move them.
     const filter = this.#random.pick(['{}', `{ balance: { lt: ${total} } }`]);
     const query = `{ jars(filter: ${filter}, read: { consistency: ${consistency} }) { groups { count sum { balance } } } }`;
-    const result = await this.#client.ask({ query, signal: AbortSignal.timeout(patienceMs) });
-    if (result.kind === 'refused' && passingCodes.has(result.code)) return;
-    if (result.kind !== 'data') throw new Error(`a sum has failed: ${JSON.stringify(result)}`);
+    const data = await readPatiently(this.#client, query);
+    if (data === null) return;
 
-    const [{ count, sum }] = sumSchema.parse(result.data).jars.groups;
+    const [{ count, sum }] = sumSchema.parse(data).jars.groups;
     this.#counts.sums += 1;
     assertComplete(`a sum of ${filter} on ${consistency}`, count, sum.balance);
   }
