@@ -2,7 +2,7 @@ import type { Reply } from './reply.js';
 
 /*
  * A call has one argument: a request, whose key `op` names the operation. A stored function is only the unit of privileges.
- * records/operations.lua has the same table, and docs/protocol.md describes the operations.
+ * records/operations.lua also has those that only older gateways send, and docs/protocol.md describes the operations.
  */
 
 const functionsByOperation = {
@@ -10,7 +10,6 @@ const functionsByOperation = {
   tunnel: 'replicaset.status',
   transfer_leadership: 'replicaset.transfer_leadership',
   read: 'records.pages',
-  read_snapshot: 'records.get',
   read_changes: 'records.get',
   search_changes: 'records.get',
   test_texts: 'records.get',

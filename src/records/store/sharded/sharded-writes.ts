@@ -308,7 +308,7 @@ export class ShardedWrites {
 }
 
 /** Encodes a read that the node repeats for serializable code. Adds its bucket, if the read is limited to one. */
-export function encodeReadWithBucket(seen: PlacedRead, bucketCount: number) {
+function encodeReadWithBucket(seen: PlacedRead, bucketCount: number) {
   const encoded = encodeRepeatedRead(seen);
   const bucket = findBucketForRead(seen.read, bucketCount);
   if (bucket === null) return encoded;

@@ -65,8 +65,13 @@ local is_latest_present = false
 local held_until = 0
 local total_bytes = 0
 
-local function read_buckets()
-    return buckets.is_on() and buckets.readable() or nil
+--- Returns the buckets that this shard has now, or nil without sharding.
+---@return table?
+function marks.read_buckets()
+    if not buckets.is_on() then
+        return nil
+    end
+    return buckets.readable()
 end
 
 ---@param timeline Timeline
@@ -212,7 +217,7 @@ local function observe(catalog)
 end
 
 local function advance()
-    local readable = read_buckets()
+    local readable = marks.read_buckets()
     if readable ~= latest.readable then
         table.insert(before_moves, {mark = latest, expires_at = held_until})
     end
@@ -236,7 +241,7 @@ end
 
 --- True if nothing at all has changed since the mark.
 function Mark:is_present()
-    return self == latest and is_latest_present and latest_schema_version == binding.schema_version() and self.readable == read_buckets()
+    return self == latest and is_latest_present and latest_schema_version == binding.schema_version() and self.readable == marks.read_buckets()
 end
 
 --- Returns the token of a mark for the present, which reads of the spaces of the catalog can use for `hold` seconds.
@@ -294,7 +299,7 @@ function Mark:has_any_changed(names)
             return true
         end
     end
-    return self.readable ~= read_buckets()
+    return self.readable ~= marks.read_buckets()
 end
 
 --- Returns where a space was at the mark, or nil if that is forgotten. Only for a space that has changed since then.

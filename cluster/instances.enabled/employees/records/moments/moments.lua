@@ -6,7 +6,6 @@
 --   dropped  it was the largest when all moments together exceeded MAX_BYTES. Its reads fail
 --   closed   a call with its token restores it from the change log, or else is refused with MOMENT_LOST
 local binding = require('records.catalog.binding')
-local buckets = require('records.catalog.buckets')
 local compaction = require('records.moments.compaction')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
@@ -32,8 +31,6 @@ local MAX_LEASE = 60
 -- Seconds. The reads of one query mostly follow each other at once.
 local MARK_LEASE = 0.1
 local SWEEP_INTERVAL = 0.5
--- Moments are compacted whenever they have grown by this part of MAX_BYTES.
-local COMPACTION_STEP = 1 / 8
 
 local LOST = {status = 'rejected', code = 'MOMENT_LOST'}
 local INTERRUPTED = {status = 'not_applied', code = 'TRY_AGAIN', message = 'The node has lost track of the changes during the read'}
@@ -66,9 +63,6 @@ local estimated_bytes = 0
 -- The memory of all moments at the last sweep, plus all growth since then.
 local uncollected_bytes = 0
 local is_sweeping = false
--- The memory of all moments after the last compaction, or less.
-local compacted_bytes = 0
-local is_compacting = false
 
 -- Returns the memory of all moments, and for each journal in use the part that the oldest of its views needs.
 local function count_bytes()
@@ -89,7 +83,7 @@ end
 
 local function correct_estimate()
     estimated_bytes = count_bytes()
-    compacted_bytes = math.min(compacted_bytes, estimated_bytes)
+    return estimated_bytes
 end
 
 ---@return Moment
@@ -126,57 +120,6 @@ local function build_limit_reply()
     return {status = 'rejected', code = 'LIMIT_EXCEEDED', limit = 'changedBytes', max = moments.MAX_BYTES, message = message}
 end
 
----@param moment Moment
-local function adopt_compacted(moment)
-    if moment.compacted == nil or moment.reader_count > 0 then
-        return
-    end
-    for view, compacted in pairs(moment.compacted) do
-        view:replace_start(compacted)
-    end
-    moment.compacted = nil
-    correct_estimate()
-end
-
--- Returns the moments that have a large view of each journal.
----@return table<Journal, Moment[]>
-local function group_large_views()
-    local min_bytes = COMPACTION_STEP * moments.MAX_BYTES / 16
-    local moments_by_journal = {}
-    for moment in pairs(kept) do
-        for _, view in pairs(moment.views) do
-            if view:count_journal_bytes() >= min_bytes then
-                moments_by_journal[view.journal] = moments_by_journal[view.journal] or {}
-                table.insert(moments_by_journal[view.journal], moment)
-            end
-        end
-    end
-    return moments_by_journal
-end
-
--- Yields. Views share the changes of their journal, but not the compacted ones, which must therefore be several times smaller.
-local function compact_views()
-    for journal, sharers in pairs(group_large_views()) do
-        for _, moment in ipairs(sharers) do
-            local view = moment.views[journal.space.id]
-            local journal_bytes = view:count_journal_bytes()
-            local compacted = moment.failure == nil and compaction.build(view)
-            if compacted and moment.failure == nil and (compacted.bytes - view.own_bytes) * #sharers <= journal_bytes / 2 then
-                moment.compacted = moment.compacted or {}
-                moment.compacted[view] = compacted
-                adopt_compacted(moment)
-            end
-        end
-    end
-end
-
-local function compact()
-    fibers.attempt(compact_views)
-    correct_estimate()
-    compacted_bytes = estimated_bytes
-    is_compacting = false
-end
-
 local function note_growth(bytes)
     estimated_bytes = estimated_bytes + bytes
     uncollected_bytes = uncollected_bytes + bytes
@@ -186,10 +129,7 @@ local function note_growth(bytes)
             drop(find_largest(), build_limit_reply())
         end
     end
-    if not is_compacting and estimated_bytes > compacted_bytes + COMPACTION_STEP * moments.MAX_BYTES then
-        is_compacting = true
-        fibers.start('moment_compaction', compact)
-    end
+    compaction.start_if_due(kept, estimated_bytes, moments.MAX_BYTES, correct_estimate)
 end
 
 ---@param journal Journal? Nil for all journals.
@@ -227,7 +167,6 @@ local function sweep()
     end
     local bytes, bytes_by_journal = count_bytes()
     estimated_bytes = bytes
-    compacted_bytes = math.min(compacted_bytes, bytes)
     bytes = bytes + marks.expire(bytes_by_journal)
     journals.keep_only(bytes_by_journal)
     -- Former rows keep their part of memtx.memory until the garbage collector has run.
@@ -261,12 +200,16 @@ function moments.open(names, mark)
         views = {},
         positions = {},
         truncations = {},
-        readable = mark and mark.readable or (buckets.is_on() and buckets.readable() or nil),
         schema_version = binding.schema_version(),
         sorted_runs = {},
         reader_count = 0,
         expires_at = 0,
     }, Moment)
+    if mark ~= nil then
+        moment.readable = mark.readable
+    else
+        moment.readable = marks.read_buckets()
+    end
     for name in pairs(names) do
         local space = box.space[name]
         local entry = nil
@@ -377,7 +320,9 @@ function moments.run(moment, fn, ...)
         current[id] = outer
         moment.reader_count = moment.reader_count - 1
         close_if_unused(moment)
-        adopt_compacted(moment)
+        if compaction.adopt(moment) then
+            correct_estimate()
+        end
     end
     return fibers.finally(leave, fn, ...)
 end
