@@ -69,12 +69,52 @@ test('release stops at a host that has another file', async () => {
   await putOnHosts(after);
 });
 
+/** The lines for which the page has an ellipsis. */
+const omittedBreaks = `\
+Field ClientFilter.credit changed type from IntFilter to DecimalFilter.
+Field ClientFilter.status changed type from StringFilter to ClientStatusFilter.
+Enum value ClientOrderField.FAX was removed.
+Field AddClientInput.fax was removed.
+Field AddClientInput.credit changed type from Int! to Decimal!.
+Field AddClientInput.status changed type from String! to ClientStatus.
+Field NewClientInput.fax was removed.
+Field NewClientInput.credit changed type from Int! to Decimal!.
+Field NewClientInput.status changed type from String! to ClientStatus.
+Field UpdateClientInput.fax was removed.
+Field UpdateClientInput.credit changed type from Int to Decimal.
+Field UpdateClientInput.status changed type from String to ClientStatus.
+Field ExpectedClientInput.fax was removed.
+Field ExpectedClientInput.credit changed type from Int to Decimal.
+Field ExpectedClientInput.status changed type from String to ClientStatus.
+Field UpdateClientsItem.fax was removed.
+Field UpdateClientsItem.credit changed type from Int to Decimal.
+Field UpdateClientsItem.status changed type from String to ClientStatus.
+Field IncrementClientInput.credit changed type from Int to Decimal.
+Field UpsertClientInput.fax was removed.
+Field UpsertClientInput.credit changed type from Int! to Decimal!.
+Field UpsertClientInput.status changed type from String! to ClientStatus.
+Field UpsertClientsItem.fax was removed.
+Field UpsertClientsItem.credit changed type from Int! to Decimal!.
+Field UpsertClientsItem.status changed type from String! to ClientStatus.
+Enum value ClientUniqueKey.CODE was removed.
+Enum value ClientGroupField.FAX was removed.
+Enum value ClientOrderedField.FAX was removed.
+Enum value ClientOrderedField.STATUS was removed.
+Field ClientExtremes.fax was removed.
+Field ClientExtremes.status was removed.
+Field ClientExtremes.credit changed type from Int to Decimal.
+Field ClientGroupKey.fax was removed.
+Field ClientGroupKey.credit changed type from Int to Decimal.
+Field ClientGroupKey.status changed type from String to ClientStatus.
+Field ClientSums.credit changed type from BigInt to Decimal.
+Field ClientAverages.credit changed type from Float to Decimal.
+Field ClientVersion.fax was removed.
+Field ClientVersion.credit changed type from Int to Decimal.
+`;
+
 test('plan prints what the page shows', async () => {
-  const { code, output } = await command('plan');
-  // The page shows only the first breaks.
-  const shortened = output.replace(/(?<=Breaks in the GraphQL schema\n(?: .*\n){4})(?: .*\n)+/, '  …\n');
-  expect({ code, output: shortened }).toEqual({ code: 0, output: outputOf('plan') });
-  expect(output).toContain('Field AddClientInput.fax was removed.');
+  const output = outputOf('plan')?.replace('  …\n', omittedBreaks.replaceAll(/^(?=.)/gm, '  '));
+  expect(await command('plan')).toEqual({ code: 0, output });
   expect(await command('plan', '--positions')).toEqual({ code: 0, output: outputOf('plan --positions') });
 });
 
