@@ -31,7 +31,7 @@ export const groupsFeature: SpaceFeature = (space, api) => {
       '"The time zone for grouping by hours, days and longer periods: a name such as Europe/Berlin, or an offset such as +05:30. The default is UTC." timeZone: String';
     const hasTimes = listGroupKeys(space).some(({ period }) => period === 'day');
     const definitions = `
-      "Aggregates the items that match the filter, across all pages. Computed after the page is read."
+      "Aggregates the items that match the filter, across all pages."
       ${field}(
         ${keyEnum === null ? '' : byArgument}
         ${hasTimes ? timeZoneArgument : ''}

@@ -17,14 +17,12 @@ const typeDefs = /* GraphQL */ `
   enum Consistency {
     """
     Reads from the leader. Includes every acknowledged write, and none that can still be rolled back. Assumes that
-    the clocks of the nodes run at the same rate. A list that is large, or whose filter uses no index, is read in
-    several steps: rows can change between them.
+    the clocks of the nodes run at the same rate.
     """
     LEADER
     """
     Like LEADER, but independent of clocks: a majority of the nodes confirms the leader for each read, which costs a
-    round trip. Each list is a consistent snapshot, and so is each aggregate. Fails with LIMIT_EXCEEDED if more than
-    10,000 rows must be examined.
+    round trip. Fails with LIMIT_EXCEEDED if more than 10,000 rows must be examined.
     """
     LINEARIZABLE
     "Reads from a healthy follower, or from the leader if there is none. Can miss recent writes: see \`bookmark\`."
