@@ -54,6 +54,14 @@ cases:
     - request: '{ reading(id: 1) { units cost share } }'
       data: { reading: { units: null, cost: '3000000000', share: 3000000000 } }
       errors: [{ code: INVALID_STORED_VALUE, path: [reading, units] }]
+    - request: '{ readings(filter: { id: { eq: 1 } }) { groups { sum { units } } } }'
+      data: { readings: { groups: [{ sum: { units: '3000000000' } }] } }
+    - request: '{ readings(filter: { id: { eq: 1 } }) { groups { max { units } } } }'
+      data: { readings: { groups: [{ max: { units: null } }] } }
+      errors: [{ code: INVALID_STORED_VALUE }]
+    - list: 'readings(filter: { id: { in: [1, 2, 3, 8] } })'
+      ids: [1, 2, 3, 8]
+      orderedBy: { UNITS: [3, 1, 8, 2] }
   a number inside JSON that does not fit fails only what is computed from it:
     - request: '{ reading(id: 3) { units natural } }'
       data: { reading: { units: -1, natural: null } }
