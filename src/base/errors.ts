@@ -52,13 +52,17 @@ function describeAggregate(aggregate: AggregateError): string {
 const unreadableMessage = 'An error was thrown whose message cannot be read';
 
 /**
- * An error whose `message` has advice that only the operator can follow: Lua, a command, or a change of config.yaml. That message goes
- * to the log, and commands print it.
+ * An error whose `message` has advice that no client can follow: Lua, a command, or a change of config.yaml or of custom code. That
+ * message goes to the log. Commands print it, and a failed task stores it.
  */
 export interface AdvisingError extends Error {
   /** What a client gets instead. It says what the client can do. */
   readonly clientMessage: string;
 }
+
+/** Makes the present message of an error advice for the log, and returns that error. */
+export const withClientMessage = (error: Error, clientMessage: string): AdvisingError =>
+  Object.assign(error, { clientMessage });
 
 export const hasOperatorAdvice = (error: unknown): error is AdvisingError =>
   error instanceof Error && 'clientMessage' in error && error.clientMessage !== error.message;

@@ -1,4 +1,5 @@
 import { GraphQLError } from 'graphql';
+import type { AdvisingError } from '../base/errors.js';
 import type { Identity } from '../auth/identity.js';
 import { runWithTimeout, type Clock } from '../base/clock.js';
 import { claimFirstOccurrence } from '../base/first-occurrence.js';
@@ -29,12 +30,16 @@ export interface CustomCallContext extends CustomOperationContext {
 }
 
 /** A function of the project has not returned before the deadline. Its writes are dropped. */
-export class OperationDeadlineError extends GraphQLError {
+export class OperationDeadlineError extends GraphQLError implements AdvisingError {
+  readonly clientMessage: string;
+
+  /** `explanation` is for the author of the code. */
   constructor(name: string, explanation?: string) {
     const summary = `${name} did not finish before the deadline`;
     super(explanation === undefined ? summary : `${summary}. ${explanation}`, {
       extensions: { code: 'DEADLINE_EXCEEDED' },
     });
+    this.clientMessage = summary;
   }
 }
 

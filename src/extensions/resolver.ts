@@ -6,7 +6,7 @@ import { listSpaceNames } from '../records/model/former-names.js';
 import { getRowClass } from '../records/model/row.js';
 import type { Input } from '../records/query/inputs.js';
 import type { MaskedRow } from '../records/store/masks.js';
-import { NotAvailableError } from '../replicaset/errors.js';
+import { UnsupportedCodeError } from '../replicaset/errors.js';
 import type { Caller } from './api.js';
 import {
   createPublicCaller,
@@ -83,9 +83,10 @@ function callRunFunction({ operation, args, context }: OperationCall, db: object
 async function executeQuery(call: OperationCall): Promise<unknown> {
   const { operation, args, context } = call;
   if (operation.isolation === 'serializable' && context.store.isSelectOnly)
-    throw new NotAvailableError({
-      message: `${operation.name} is serializable, which needs roles.records on the nodes: remove its isolation`,
-    });
+    throw new UnsupportedCodeError(
+      `${operation.name} is serializable, which needs roles.records on the nodes`,
+      'remove its isolation',
+    );
 
   const work = new UnitOfWork(operation, args, context);
   const value = await callRunFunction(call, work.db);

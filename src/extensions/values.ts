@@ -227,11 +227,8 @@ function reportLongList(shape: ListShape, length: number, { path, isCommitted }:
   if (claimFirstOccurrence(shape, 'long list'))
     process.emitWarning(`${path} has ${length} items, but its t.list has max: ${max}; ${fix}`);
   if (isCommitted) return;
-  throw createReadLimitError(
-    `A list in the result exceeds its max of ${max} items: ${fix}`,
-    'listItems',
-    max,
-  );
+  const problem = `A list in the result exceeds its max of ${max} items`;
+  throw createReadLimitError({ problem, advice: fix, limit: 'listItems', max });
 }
 
 function parseResultFields(shapes: ShapesByName, object: Input, options: ResultOptions): Input {

@@ -25,6 +25,16 @@ export class NotSetUpError extends NotAvailableError implements AdvisingError {
   }
 }
 
+/** Custom code does something that it cannot do. `advice` says what its author must change. */
+export class UnsupportedCodeError extends NotAvailableError implements AdvisingError {
+  readonly clientMessage: string;
+
+  constructor(problem: string, advice: string) {
+    super({ message: `${problem}: ${advice}` });
+    this.clientMessage = `${problem}: ${askOperator}`;
+  }
+}
+
 /** There was no leader until the deadline, or the named node did not reply. Nothing was applied, and nothing will be. */
 export class ClusterUnavailableError extends Error {
   override readonly name = 'ClusterUnavailableError';

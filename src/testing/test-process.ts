@@ -33,6 +33,8 @@ import { TestTasks } from './test-tasks.js';
 /** The time limit for the gateway's first response. The command `start` has the same limit. */
 const startTimeoutMs = 60_000;
 const maxLoggedErrors = 1_000;
+/** The number of `warn` in a line of pino. */
+const warningLevel = 40;
 
 const movedTime = new MovedTime(Date.now);
 /** The clock of the gateway itself. It must not read the real time from `Date`, which is shifted. */
@@ -62,9 +64,10 @@ function createTemporaryDataDir(): string {
   return path;
 }
 
-/** Prints a JSON line of the gateway's error log, and keeps it in `loggedErrors`. */
+/** Prints a JSON line of the gateway's log, and keeps it in `loggedErrors`. Skips warnings, except the advice that a client has not got. */
 function recordLoggedError(line: string): void {
-  const { msg, err, requestId, taskId } = JSON.parse(line);
+  const { level, isAdvice, msg, err, requestId, taskId } = JSON.parse(line);
+  if (level === warningLevel && isAdvice !== true) return;
   // The test gets the failure of a task from `runTasks`.
   if (taskId !== undefined) return;
 
@@ -117,7 +120,7 @@ async function startGateway(configuration: Configuration, nodes: LocalNodes) {
     import('../gateway.js'),
     import('../observability/log.js'),
   ]);
-  const logger = createLog({ logLevel: 'error' }, { write: recordLoggedError });
+  const logger = createLog({ logLevel: 'warn' }, { write: recordLoggedError });
   surviveUnhandledRejections((err, message) => logger.error({ err }, message));
   // The empty callback discards the progress output.
   const localNodes = new NodeControl(nodes, () => {});

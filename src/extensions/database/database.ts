@@ -20,7 +20,7 @@ import {
 import { ReadPatterns } from '../../records/query/read-patterns.js';
 import type { PrivateFields } from '../../records/store/private-fields.js';
 import type { StoreTransaction, TransactionOptions } from '../../records/store/transaction/transaction.js';
-import { ClusterUnavailableError, NotAvailableError } from '../../replicaset/errors.js';
+import { ClusterUnavailableError, UnsupportedCodeError } from '../../replicaset/errors.js';
 import { OperationDeadlineError } from '../call.js';
 import type { Claim } from '../contention/claims.js';
 import { getCodeKind, type DatabaseUser } from '../declaration.js';
@@ -325,13 +325,13 @@ export class UnitOfWork {
   }
 }
 
-/** @throws NotAvailableError unless the code has chosen not to see its writes, or cannot see them */
+/** @throws UnsupportedCodeError unless the code has chosen not to see its writes, or cannot see them */
 function reportStaleRead({ root, run, place, name, refusesStaleReads }: DatabaseUser, space: Space): void {
-  const mutationFix = 'Read first, or return the result from the first function and remove the second';
-  const fix = root === 'Mutation' ? mutationFix : 'Declare readOwnWrites: true';
-  const problem = `${name} reads ${space.name} after a write, and does not see that write. ${fix}`;
-  if (refusesStaleReads === true) throw new NotAvailableError({ message: problem });
-  if (claimFirstOccurrence(run, 'stale read')) process.emitWarning(`${place}: ${problem}`);
+  const mutationFix = 'read first, or return the result from the first function and remove the second';
+  const fix = root === 'Mutation' ? mutationFix : 'declare readOwnWrites: true';
+  const problem = `${name} reads ${space.name} after a write, and does not see that write`;
+  if (refusesStaleReads === true) throw new UnsupportedCodeError(problem, fix);
+  if (claimFirstOccurrence(run, 'stale read')) process.emitWarning(`${place}: ${problem}: ${fix}`);
 }
 
 function generateRandomId(space: Space): number | string {

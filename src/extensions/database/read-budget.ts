@@ -1,4 +1,5 @@
 import { GraphQLError } from 'graphql';
+import { askOperator, withClientMessage } from '../../base/errors.js';
 import { maxRepeatedRows, readCosts } from '../../records/query/read.js';
 import type { ReadMeter, RowTotals } from '../../records/store/operation.js';
 import { getCodeKind, type DatabaseUser } from '../declaration.js';
@@ -63,8 +64,9 @@ export class ReadBudget implements ReadMeter {
     if (this.#spentCost <= maxCost) return start();
 
     const prices = `get costs ${readCosts.row}, find ${readCosts.page}, count and groups ${readCosts.count}`;
-    const message = `The reads of ${name} cost more than ${maxCost}: read less, or raise or remove the option cost; ${prices}`;
-    throw createReadLimitError(message, 'readCost', maxCost);
+    const problem = `The reads of ${name} cost more than ${maxCost}`;
+    const advice = `read less, or raise or remove the option cost; ${prices}`;
+    throw createReadLimitError({ problem, advice, limit: 'readCost', max: maxCost });
   }
 
   #runAndCountRows<T>(start: () => Promise<T>): Promise<T> {
@@ -90,20 +92,36 @@ export class ReadBudget implements ReadMeter {
     const { name } = this.#owner;
     const { examinedRows, returnedRows } = this.#limits;
     if (this.#totals.examined > examinedRows) {
-      const message = `The reads of ${name} examine more than ${examinedRows} rows: index the fields of their filters, read less, or declare a cost`;
-      this.#error = createReadLimitError(message, 'examinedRows', examinedRows);
+      const problem = `The reads of ${name} examine more than ${examinedRows} rows`;
+      const advice = 'index the fields of their filters, read less, or declare a cost';
+      this.#error = createReadLimitError({ problem, advice, limit: 'examinedRows', max: examinedRows });
     } else if (this.#totals.returned > returnedRows) {
       const codeKind = getCodeKind(this.#owner);
       const taskAdvice = codeKind === 'query' || codeKind === 'each' ? '' : 'use a task with each, ';
-      const message = `The reads of ${name} return more than ${returnedRows} rows: aggregate with groups, ${taskAdvice}or declare a cost`;
-      this.#error = createReadLimitError(message, 'returnedRows', returnedRows);
+      const problem = `The reads of ${name} return more than ${returnedRows} rows`;
+      const advice = `aggregate with groups, ${taskAdvice}or declare a cost`;
+      this.#error = createReadLimitError({ problem, advice, limit: 'returnedRows', max: returnedRows });
     } else if (this.#readCount > this.#maxReads) {
-      const message = `${name} is serializable, so its reads may examine ${this.#maxReads} rows at most: read less, or declare isolation: 'none'`;
-      this.#error = createReadLimitError(message, 'examinedRows', this.#maxReads);
+      const problem = `${name} is serializable, so its reads may examine ${this.#maxReads} rows at most`;
+      const advice = "read less, or declare isolation: 'none'";
+      this.#error = createReadLimitError({ problem, advice, limit: 'examinedRows', max: this.#maxReads });
     }
   }
 }
 
-/** Creates the error that a client gets if an operation reads too much. `limit` is the name of the exceeded limit. */
-export const createReadLimitError = (message: string, limit: string, max: number): Error =>
-  new GraphQLError(message, { extensions: { code: 'LIMIT_EXCEEDED', limit, max } });
+interface ExceededLimit {
+  readonly problem: string;
+  /** What the author of the code can do. */
+  readonly advice: string;
+  /** The name of the limit. */
+  readonly limit: string;
+  readonly max: number;
+}
+
+/** Creates the error for custom code that reads too much. */
+export function createReadLimitError({ problem, advice, limit, max }: ExceededLimit): Error {
+  const error = new GraphQLError(`${problem}: ${advice}`, {
+    extensions: { code: 'LIMIT_EXCEEDED', limit, max },
+  });
+  return withClientMessage(error, `${problem}: request less, or ${askOperator}`);
+}

@@ -197,8 +197,9 @@ async function findRows(space: Space, options: FindOptions, context: DatabaseCon
   // Without `first`, the operation expects all matching rows, and would take a truncated list for complete.
   const expectsAllRows = first == null;
   if (expectsAllRows && page.hasMore) {
-    const message = `More than ${maxFoundRows} ${space.names.many} match: narrow the filter, or read pages with first and after`;
-    throw createReadLimitError(message, 'foundRows', maxFoundRows);
+    const problem = `More than ${maxFoundRows} ${space.names.many} match`;
+    const advice = 'narrow the filter, or read pages with first and after';
+    throw createReadLimitError({ problem, advice, limit: 'foundRows', max: maxFoundRows });
   }
   return plainRows.toPlain(space, page.nodes, { store, derived });
 }

@@ -19,5 +19,5 @@ export function logOperatorAdvice(error: unknown, logger: Logger, request: objec
   );
   if (recentAdvice.has(advice)) return;
   recentAdvice.set(advice, true);
-  logger.warn(request, `A request has failed: ${advice}`);
+  logger.warn({ ...request, isAdvice: true }, `A request has failed: ${advice}`);
 }

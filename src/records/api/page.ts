@@ -142,8 +142,7 @@ function assertIndexed(order: Order, variants: readonly Order[]): void {
       'cannot have a label in select-only mode: order by the id of the reference',
     );
   const indexFilter = isFirst ? describeIndexFilter(variants) : null;
-  const advice =
-    indexFilter === null ? `index ${field.name}, and declare index: true` : `filter with ${indexFilter}`;
+  const advice = indexFilter === null ? 'choose another order' : `filter with ${indexFilter}`;
   throw new BadInputError(
     isFirst ? 'orderBy.field' : 'orderBy.thenBy',
     `needs an index in select-only mode: ${advice}`,

@@ -129,8 +129,7 @@ function findMissingValue(row: Row, space: Space, field: SpaceField): InvalidSto
   if (Row.readOrDefault(row, field) !== null) return null;
   const id = findRowId(space, row);
   if (id === null) return null;
-  const remedy = 'set it there, or declare is_nullable: true or a default';
-  const problem = `is missing in the row ${id} of ${space.name}, but the field is required: ${remedy}`;
+  const problem = `is missing in the row ${id} of ${space.name}, but the field is required: set it there`;
   return new InvalidStoredValueError(field, problem, { space: space.name, id });
 }
 

@@ -1,5 +1,5 @@
 import { GraphQLError } from 'graphql';
-import { BadInputError, type AdvisingError, type InputError } from '../../base/errors.js';
+import { askOperator, BadInputError, type AdvisingError, type InputError } from '../../base/errors.js';
 import type { QueueName } from '../../base/queues.js';
 import { OverloadedError } from '../../replicaset/errors.js';
 import type { Space, SpaceField } from './space.js';
@@ -125,10 +125,14 @@ export class ResultOutdatedError extends StoreError {
 }
 
 /** The result of a custom mutation is too large to be stored for retries. Nothing was applied. */
-export class ResultTooLargeError extends StoreError {
+export class ResultTooLargeError extends StoreError implements AdvisingError {
+  readonly clientMessage: string;
+
   constructor(max: number) {
-    const message = `The result of a mutation is stored for retries, and may have ${formatByteLimit(max)} at most; this attempt was not applied. Return less, such as ids, and read the rest with a query`;
-    super('LIMIT_EXCEEDED', message, { limit: 'mutationBytes', max });
+    const problem = `The result of a mutation is stored for retries, and may have ${formatByteLimit(max)} at most; this attempt was not applied`;
+    const advice = 'Return less, such as ids, and read the rest with a query';
+    super('LIMIT_EXCEEDED', `${problem}. ${advice}`, { limit: 'mutationBytes', max });
+    this.clientMessage = `${problem}. Request less, or ${askOperator}`;
   }
 }
 
@@ -207,7 +211,8 @@ interface UnrepeatableRead {
  * A serializable mutation repeats its reads inside its transaction, to verify that their results are unchanged. This error
  * means that one of the reads cannot be repeated there. Nothing was applied.
  */
-export class ReadNotRepeatableError extends StoreError {
+export class ReadNotRepeatableError extends StoreError implements AdvisingError {
+  readonly clientMessage: string;
   readonly reason: UnrepeatableRead['reason'];
 
   constructor({ reason, space, max, followsWrites, codeKind = 'mutation' }: UnrepeatableRead) {
@@ -227,11 +232,13 @@ export class ReadNotRepeatableError extends StoreError {
     };
     const { cause, fix } = explanations[reason];
     const noun = codeKind === 'each' ? 'task' : codeKind;
-    const message = followsWrites
-      ? `This code reads after it has written, but its read of ${space} ${cause}: ${fix}, or read before you write, with isolation: 'none'`
-      : `This ${noun} is serializable, but its read of ${space} ${cause}: ${fix}, or declare isolation: 'none'`;
+    const subject = followsWrites ? 'This code reads after it has written' : `This ${noun} is serializable`;
+    const problem = `${subject}, but its read of ${space} ${cause}`;
+    const alternative = followsWrites ? 'read before you write, with' : 'declare';
+    const message = `${problem}: ${fix}, or ${alternative} isolation: 'none'`;
     const canBeBulkAction = reason === 'scan' && !followsWrites;
     super('NOT_AVAILABLE', canBeBulkAction ? message + bulkAdvice[codeKind] : message, {});
+    this.clientMessage = `${problem}: ${askOperator}`;
     this.reason = reason;
   }
 }
@@ -342,10 +349,14 @@ export class TooManyRelatedRowsError extends StoreError {
 }
 
 /** The access rules of a write depend on more related rows than a transaction may examine. Nothing was applied. */
-export class RuleTooExpensiveError extends StoreError {
+export class RuleTooExpensiveError extends StoreError implements AdvisingError {
+  readonly clientMessage: string;
+
   constructor(max: number) {
-    const message = `The rules of a write may examine ${max} rows at most: index the fields that the rules compare in related rows`;
-    super('LIMIT_EXCEEDED', message, { limit: 'examinedRows', max });
+    const problem = `The rules of a write may examine ${max} rows at most`;
+    const advice = 'index the fields that the rules compare in related rows';
+    super('LIMIT_EXCEEDED', `${problem}: ${advice}`, { limit: 'examinedRows', max });
+    this.clientMessage = `${problem}: write fewer rows at once, or ${askOperator}`;
   }
 }
 

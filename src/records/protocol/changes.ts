@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { GraphQLError } from 'graphql';
-import type { AdvisingError } from '../../base/errors.js';
+import { withClientMessage, type AdvisingError } from '../../base/errors.js';
 import { z } from 'zod';
 import type { Clock } from '../../base/clock.js';
 import {
@@ -401,5 +401,5 @@ function createNotRecordedError({ name }: Space): AdvisingError {
       extensions: { code: 'CHANGES_NOT_RECORDED' },
     },
   );
-  return Object.assign(error, { clientMessage: `${problem}: poll with queries` });
+  return withClientMessage(error, `${problem}: poll with queries`);
 }

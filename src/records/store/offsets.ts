@@ -1,4 +1,5 @@
 import { GraphQLError } from 'graphql';
+import { withClientMessage } from '../../base/errors.js';
 import { formatIndexDeclaration } from '../model/errors.js';
 import type { Space, SpaceField } from '../model/space.js';
 import { everyRow, flattenAnd } from '../query/filter.js';
@@ -23,8 +24,7 @@ export async function skipRows(
     const error = new GraphQLError(message + formatSteps([declaration, order]), {
       extensions: { code: 'LIMIT_EXCEEDED', limit: 'offset', max: maxSkippedRows },
     });
-    const clientMessage = declaration === undefined ? error.message : message;
-    throw Object.assign(error, { clientMessage });
+    throw declaration === undefined ? error : withClientMessage(error, message);
   }
 
   const page = await readPage({ ...read, limit: offset + read.limit });

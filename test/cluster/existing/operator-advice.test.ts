@@ -1,11 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { writeOperations } from '../../../tools/testkit/private-config.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { existing, fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
 import { run } from '../../support/adopted.js';
 
-/* A client's error says what the client can do. Advice for the operator goes to the log and to `check`. */
+/* A client's error says what the client can do. Advice for the operator or the author of code goes to the log, and to `check`. */
 
 const spaces = {
   orders: existing(fieldsOf('order_no:unsigned title:string')),
@@ -22,11 +23,20 @@ const createSpaces = `
   box.schema.space.create('files', {format = {{'id', 'string'}, {'size', 'unsigned'}}}):create_index('primary', {parts = {{1, 'string'}}})
   box.schema.space.create('tokens'):create_index('primary', {parts = {{2, 'string'}}})`;
 
+const operations = `import { mutation, query, t } from 'employee-gateway';
+export const costly = query({ returns: t.int, cost: 1 }, (_, db) => db.orders.count());
+export const numerous = query({ returns: t.list(t.int, { max: 1 }) }, () => [1, 2]);
+export const rereading = mutation({ returns: t.int, writes: ['orders'] }, async (_, db) => {
+  await db.orders.add({ orderNo: 9, title: 'a' });
+  return db.orders.count();
+});`;
+
 const cluster = useCluster({ names: ['a1'], adjust: withSettings({ spaces }) });
 const log: string[] = [];
 let gateway: TestGateway;
 
 beforeAll(async () => {
+  await writeOperations(cluster().definition.path, operations);
   await waitForSchema(cluster());
   await cluster().evaluate('a1', createSpaces);
   const logOutput = { write: (line: string) => log.push(line) };
@@ -62,6 +72,17 @@ test.each([
     expect(failure).toMatchObject({ codes: ['NOT_AVAILABLE'], message: expect.stringMatching(message) });
     expect(String(failure)).not.toMatch(/box\.|config\.yaml|employee-gateway/);
   }
+  expect(listAdvice(advice)).toHaveLength(1);
+});
+
+test.each([
+  ['{ costly }', 'raise or remove the option cost'],
+  ['{ numerous }', 'raise max'],
+  ['mutation { rereading }', 'give the mutation a second function'],
+])('the custom code of %s logs %s, and does not send it', async (query, advice) => {
+  const failure = String(await gateway.ask(query).catch((error: unknown) => error));
+  expect(failure).toContain('ask the operator');
+  expect(failure).not.toContain(advice);
   expect(listAdvice(advice)).toHaveLength(1);
 });
 

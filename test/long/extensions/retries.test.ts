@@ -82,6 +82,6 @@ test('a result that is too large to store is not blamed on the written rows', as
   const texts = Array.from({ length: 25 }, () => 'é'.repeat(50_000));
   const script: Script<'notes'> = (db) => db.notes.add({ text: 'a' }).then(() => texts);
   expect(await runScript(await after.as({ sub: 'ann' }), script)).toMatch(
-    /^LIMIT_EXCEEDED: The result of a mutation .* Return less/,
+    /^LIMIT_EXCEEDED: The result of a mutation .* Request less/,
   );
 });

@@ -154,7 +154,7 @@ test('after a start with a required field, the error of a row without a value na
   ]) {
     const { errors } = await caller.post(`{ books { nodes { ${field} } } }`);
     expect(errors?.[0]).toMatchObject({
-      message: `The stored value of ${field} is missing in the row ${id} of books, but the field is required: set it there, or declare is_nullable: true or a default`,
+      message: `The stored value of ${field} is missing in the row ${id} of books, but the field is required: set it there`,
       extensions: { code: 'INVALID_STORED_VALUE' },
     });
   }

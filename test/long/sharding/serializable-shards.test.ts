@@ -65,10 +65,10 @@ test('a read of another shard fails the mutation, and one of the same shard does
   expect(await book('room: 1, other: 2')).toBe(0);
   for (let round = 0; round < 10; round++) {
     expect(await book('room: 1, other: 20')).toMatch(
-      /read of rooms needs a different shard.*isolation: 'none'/,
+      /read of rooms needs a different shard.*ask the operator/,
     );
     expect(await book('room: 1, all: true')).toMatch(
-      /read of seats needs a different shard.*isolation: 'none'/,
+      /read of seats needs a different shard.*ask the operator/,
     );
   }
 });

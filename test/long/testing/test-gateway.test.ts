@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
 import type { TestGateway } from '../../../src/testing/testing.js';
 import { type Adjust, sectionOf } from '../../../tools/testkit/private-config.js';
@@ -17,6 +17,7 @@ const firstNames = ['John Doe', 'Jane Smith'];
 const operations = `import { query, t } from 'employee-gateway';
 export const me = query({ returns: t.json, permission: [] }, (_, db, { subject, claims }) => [subject, claims?.team ?? null, process.env.SHOP]);
 export const broken = query({ returns: t.int }, () => { throw new Error('no such luck'); });
+export const costly = query({ returns: t.int, cost: 1 }, (_, db) => db.employees.count());
 export const endless = query({ returns: t.int }, () => { console.log('looping'); for (;;); });`;
 
 const employeesOf = (config: Record<string, unknown>) =>
@@ -54,6 +55,10 @@ test('clients have their identities, errors explain themselves, and the project 
     errors: [{ path: ['broken'] }],
     message: expect.stringMatching(/no such luck\n.*operations\/a\.ts:3/),
   });
+  const printing = vi.spyOn(process.stderr, 'write');
+  await expect(gateway.as('unrestricted').request('{ costly }')).rejects.toThrow('ask the operator');
+  await expect.poll(() => printing.mock.calls.join()).toContain('raise or remove the option cost');
+  printing.mockRestore();
   await gateway.as('unrestricted').request(hire, { name: 'A' });
   expect(await readNames(other)).toEqual(firstNames);
   await other[Symbol.asyncDispose]();

@@ -149,9 +149,7 @@ test('a read that is too long fails the mutation, unless it declares no isolatio
     end`;
   await cluster().evaluate(await cluster().waitForLeader(), fill);
   await expect(gateways[0].ask('mutation { byScan(author: "cy") }')).rejects.toMatchObject({
-    message: expect.stringMatching(
-      /read of drafts exceeds the limit of \d+ examined rows.*isolation: 'none'/,
-    ),
+    message: expect.stringMatching(/read of drafts exceeds the limit of \d+ examined rows.*ask the operator/),
     extensions: { code: 'NOT_AVAILABLE' },
   });
   expect(await call('unchecked(author: "cy")')).toBe(1);

@@ -29,7 +29,7 @@ test.each([
   [new BytesExceededError('rowBytes', 1), 0],
   [new TooManyDependentsError('dependentRows', 1), 500],
   [new BytesExceededError('responseBytes', 1), 500],
-  [createReadLimitError('The reads of send cost more than 5', 'readCost', 5), 500],
+  [createReadLimitError({ problem: 'Too costly', advice: 'read less', limit: 'readCost', max: 5 }), 500],
   [new ReadNotRepeatableError({ reason: 'scan', space: 'users', max: 1, followsWrites: false }), 500],
   [new FilterTooExpensiveError({ space: 'users', fields: [], can_index: false, is_order: false }), 500],
   [new TaskQueueFullError('send'), 500],

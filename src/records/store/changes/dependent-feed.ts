@@ -1,5 +1,5 @@
 import { createGenerator, type ClosableGenerator } from '../../../base/closable-generator.js';
-import { NotAvailableError } from '../../../replicaset/errors.js';
+import { NotSetUpError } from '../../../replicaset/errors.js';
 import { toPresentSpaceName } from '../../model/former-names.js';
 import { findSpace, type Space } from '../../model/space.js';
 import type { ChangeLogEntry } from '../../protocol/changes.js';
@@ -47,7 +47,7 @@ const maxBatchEntries = 500;
 
 /**
  * Yields an event for each change after the cursor, like `ChangeFeed.subscribe`.
- * @throws NotAvailableError if one of the spaces is sharded
+ * @throws NotSetUpError if one of the spaces is sharded
  */
 export function followWithRelatedRules<T>(
   feed: ChangeFeed,
@@ -59,8 +59,9 @@ export function followWithRelatedRules<T>(
   const shardedSpace = [space, ...relatedSpaces].find(({ shardingKey }) => shardingKey !== null);
   // The check needs one order of all changes, which the logs of several shards do not have.
   if (shardedSpace !== undefined) {
-    const message = `The changes of ${space.name} cannot be followed, because its rules have a relation, and ${shardedSpace.name} is sharded: read the list again instead, or copy the field that the relation tests into ${space.name}`;
-    throw new NotAvailableError({ message });
+    const clientMessage = `The changes of ${space.name} cannot be followed, because its rules have a relation, and ${shardedSpace.name} is sharded: read the list again instead`;
+    const message = `${clientMessage}, or copy the field that the relation tests into ${space.name}`;
+    throw new NotSetUpError({ message, client_message: clientMessage });
   }
 
   const subscriber = new DependentSubscriber(feed, subscription, scope);

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../base/clock.js';
-import { NotAvailableError } from '../../../replicaset/errors.js';
+import { UnsupportedCodeError } from '../../../replicaset/errors.js';
 import { ReadNotRepeatableError, type CodeKind } from '../../model/errors.js';
 import type { Space, SpaceField } from '../../model/space.js';
 import type { DryRunAnswer, DryRunReply } from '../../protocol/dry-runs.js';
@@ -41,9 +41,10 @@ const maxReadsPerCall = 200;
 function createExistingSpaceError(name: string, codeKind: CodeKind): Error {
   const alternative =
     codeKind === 'mutation' ? 'give the mutation a second function' : 'declare readOwnWrites: false';
-  return new NotAvailableError({
-    message: `This read depends on an uncommitted write to ${name}. Code cannot see its writes to an existing space, whose triggers would run twice: read before you write, or ${alternative}`,
-  });
+  return new UnsupportedCodeError(
+    `This read depends on an uncommitted write to ${name}. Code cannot see its writes to an existing space, whose triggers would run twice`,
+    `read before you write, or ${alternative}`,
+  );
 }
 
 const listIndexes = (from: number, to: number): readonly number[] =>

@@ -3,7 +3,7 @@ local tree_depth = {MAX = 1000}
 
 --- Raises the reply for a walk that cannot be completed.
 function tree_depth.refuse(space)
-    local message = ('The tree of %s has a cycle, or more than %d levels: move some of its rows up. plan --all-constraints names cycles')
+    local message = ('The tree of %s has a cycle, or more than %d levels: move some of its rows up')
         :format(space.declared_name, tree_depth.MAX)
     error({status = 'rejected', code = 'LIMIT_EXCEEDED', limit = 'treeDepth', max = tree_depth.MAX, message = message}, 0)
 end
