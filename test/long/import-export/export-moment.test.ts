@@ -24,11 +24,20 @@ async function beginExport(gatewayUrl: string, path: string): Promise<() => Prom
 const exportAtOnce = async (gatewayUrl: string, path: string) => (await beginExport(gatewayUrl, path))();
 
 describe('on a replica set', () => {
-  const { cluster, gateway, lua, release, send } = useProject({ accounts });
-  const byBalance = 'accounts.csv?order-by={"field":"BALANCE"}';
+  const { cluster, gateway, lua, release, send } = useProject({
+    accounts: {
+      fields: [
+        ...accounts.fields,
+        ...fieldsOf('branch_id:unsigned?', { branch_id: { references: 'branches' } }),
+      ],
+      derived: { rank: { from: 'branch.rank' } },
+    },
+    branches: { fields: fieldsOf('id:unsigned rank:unsigned'), rows: [[1, 0]] },
+  });
+  const byBalance = 'accounts.csv?columns=id,balance,note,rank&order-by={"field":"BALANCE"}';
   let round = 0;
 
-  /** Moves money from a row of the first page to one of the last, and replaces a row of the last page. */
+  /** Moves money from a row of the first page to one of the last, replaces a row of the last page, and changes their branch. */
   function changeRows(): Promise<unknown> {
     round += 1;
     return lua(`
@@ -37,11 +46,12 @@ describe('on a replica set', () => {
       box.space.accounts:update(${rowCount - round}, {{'+', 2, 7}})
       box.space.accounts:delete(${rowCount - 100 - round})
       box.space.accounts:insert({${rowCount + round}, 100, 'x'})
+      box.space.branches:update(1, {{'+', 2, 1}})
       require('replicaset.leadership').commit()`);
   }
 
   beforeAll(() =>
-    insertRows(cluster(), { space: 'accounts', first: 1, last: rowCount, row: `{id, 100, ${padding}}` }),
+    insertRows(cluster(), { space: 'accounts', first: 1, last: rowCount, row: `{id, 100, ${padding}, 1}` }),
   );
 
   test('a sum on a follower does not see what is replicated between its calls', async () => {
@@ -96,7 +106,7 @@ describe('on a replica set', () => {
     await expect(readRest()).rejects.toThrow('terminated');
   });
 
-  test('an export keeps its moment through a failover', async () => {
+  test('an export keeps its moment of two spaces through a failover', async () => {
     const expected = await exportAtOnce(gateway().url, byBalance);
     const readRest = await beginExport(gateway().url, byBalance);
     await changeRows();

@@ -30,6 +30,10 @@ const { gateway, lua, post, send } = useProject(
     items: { fields: itemFields('owners'), search: ['title'], derived: { label: { from: 'owner.name' } } },
     disk_owners: existing(ownerFields, { derived: deriveTotals('disk_items') }),
     disk_items: existing(itemFields('disk_owners'), { derived: { label: { from: 'owner.name' } } }),
+    lines: {
+      key: ['list', 'number'],
+      fields: fieldsOf('number:unsigned list:unsigned size:unsigned rank:unsigned title:string padding:text'),
+    },
     hashed_items: existing(fieldsOf('id:unsigned size:unsigned')),
   },
   { names: ['instance001'] },
@@ -98,6 +102,7 @@ const shortReads = {
   'counted groups of a range':
     'ITEMS(filter: { rank: { gt: 950 } }) { groups(by: [RANK], first: 200) { by { rank } count } }',
   'a page after an offset': `ITEMS(offset: 2000) ${rows}`,
+  'nested lists, backwards': 'OWNERS(last: 20) { nodes { LIST(last: 50) { nodes { id size } } } }',
   'nested lists':
     'OWNERS(first: 20) { nodes { total amount LIST(first: 5) { totalCount nodes { id size owner { name } } } } }',
 };
@@ -328,18 +333,23 @@ describe('the memory for changed rows', () => {
     await waitFor('the earlier moments have ended', async () => (await lua(endMoments)) === true, patience);
   });
 
-  test.each(['items', 'disk_items'])(
-    'has one former version of a row of %s, however often it changes',
+  test.each(['items', 'disk_items', 'lines'])(
+    'has one former version of a row of %s for each moment, however often it changes',
     async (space) => {
       const sums = await lua(`${heldReads}
       local function sum_by_size(token)
         local reply = read('${space}', {moment = token, filter = {size = {['in'] = {1, 2, 3, 4, 5}}}})
         return reply.limit or reply.code or reply.answers[1].results[1][1][3][1][3]
       end
-      local expected = {sum('${space}'), sum_by_size()}
-      local token = begin('${space}', 60)
+      local tokens, expected, actual = {}, {}, {}
+      for number = 1, 2 do
+        ${change(5, { space, rowCount: 5, bytes: 1 })}
+        expected[number] = {sum('${space}'), sum_by_size()}
+        tokens[number] = begin('${space}', 60)
+      end
       ${change(300, { space, rowCount: 5, bytes: 50_000 })}
-      return {expected = expected, actual = {sum('${space}', token), sum_by_size(token)}}`);
+      for number, token in ipairs(tokens) do actual[number] = {sum('${space}', token), sum_by_size(token)} end
+      return {expected = expected, actual = actual}`);
       expect(Object(sums).actual).toEqual(Object(sums).expected);
     },
   );

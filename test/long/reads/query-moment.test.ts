@@ -19,6 +19,10 @@ const spaces = {
     fields: fieldsOf('id:unsigned order_id:unsigned price:unsigned', { order_id: { references: 'orders' } }),
   },
   notes: { fields: fieldsOf('id:unsigned body:text') },
+  tags: {
+    fields: fieldsOf('id:unsigned label:string', { label: { index: true, collation: 'unicode_ci' } }),
+    rows: [[1, 'Red']],
+  },
 };
 
 const operations = `${buildOperations(spaces)}
@@ -83,6 +87,15 @@ const comparisons: Readonly<Record<string, () => Promise<readonly number[]>>> = 
   'a list with a relation': () => compareWithItems('{}'),
   'a linearizable list with a relation': () => compareWithItems('{ consistency: LINEARIZABLE }'),
   'a list with a relation on a follower': () => compareWithItems('{ consistency: REPLICA }'),
+  async 'a list on the leader, beside one on a follower'() {
+    const selection = '{ answeredBy nodes { total items { nodes { price } } } }';
+    const { other, orders } = await send(
+      `{ other: orders(read: { consistency: REPLICA }) ${selection} orders ${selection} }`,
+    );
+    expect(orders.answeredBy).not.toBe(other.answeredBy);
+    expect(sumPrices(other.nodes)).toBe(sumTotals(other.nodes));
+    return [sumTotals(orders.nodes), sumPrices(orders.nodes)];
+  },
   async 'a row with its parent'() {
     const { item } = await send('{ item(id: 1) { price order { total } } }');
     return [item.price, item.order.total];
@@ -149,6 +162,16 @@ test('a query runs once, whatever is written meanwhile', async () => {
 
 test('a read without isolation sees the latest rows', async () => {
   expect(await readAround(raiseFirstPrice, { isolation: 'none' })).toEqual({ difference: 1, runs: 1 });
+});
+
+test('a query finds a row of its moment by another spelling of a collated value', async () => {
+  const script: Script<'orders' | 'tags'> = async ({ orders, tags }) => {
+    await orders.get(1);
+    await send('mutation { removeTag(input: { id: 1 }) { bookmark } }');
+    const filter = { label: { eq: 'RED' } };
+    return [await tags.count(filter), await tags.find({ filter })];
+  };
+  expect(await runQuery(caller, script, 'plainQuery')).toMatchObject([1, [{ label: 'Red' }]]);
 });
 
 test('the cursor of a nested list has the changes since the moment of its query', async () => {

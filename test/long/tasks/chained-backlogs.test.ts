@@ -15,7 +15,16 @@ const maxLogBytes = 200_000;
 const text = `('x'):rep(10000)`;
 const fields = fieldsOf('id:unsigned text:string?', { text: { max: 10_000 } });
 const feeds = ['feed_a', 'feed_b', 'feed_c', 'feed_d', 'feed_e', 'feed_f'];
-const spaces = Object.fromEntries(['orders', 'invoices', ...feeds].map((name) => [name, { fields }]));
+/** The task of each of these spaces writes to the next. */
+const ring = ['ring_a', 'ring_b', 'ring_c'];
+const spaces = Object.fromEntries(
+  ['orders', 'invoices', ...feeds, ...ring].map((name) => [name, { fields }]),
+);
+const declareRingTask = (name: string, next = 'ring_a') => `
+export const ${name} = task({ ...options, on: { space: '${name}', kinds: ['ADDED'] }, writes: ['${next}'] }, async ({ after }, db, run) => {
+  await probe('ring', after, run);
+  db.${next}.update(after.id, { text: 'seen' });
+});`;
 const operations = `
 import { task } from 'employee-gateway';
 ${probeSource}
@@ -29,6 +38,7 @@ export const send = task({ ...options, on: { space: 'invoices' }, writes: ['orde
   db.orders.upsert({ id: after.id, text: 'sent' });
 });
 ${feeds.map((name) => `export const ${name} = task({ ...options, on: { space: '${name}' } }, (_change, _db, run) => probe('feed', {}, run));`).join('\n')}
+${ring.map((name, index) => declareRingTask(name, ring[index + 1])).join('')}
 `;
 
 const cluster = useCluster({
@@ -74,7 +84,7 @@ beforeAll(async () => {
   await writeOperations(cluster().definition.path, operations);
   await waitForSchema(cluster());
   gateway = await startGateway(cluster(), { STOP_TIMEOUT_MS: '100' });
-  await waitUntilIdle('bill', 'send', ...feeds);
+  await waitUntilIdle('bill', 'send', ...feeds, ...ring);
 });
 beforeEach(() => {
   probe = TaskProbe.install();
@@ -101,6 +111,17 @@ test('two tasks whose backlogs hold up each other catch up', async () => {
   for (const gate of gates) gate.resolve();
   await waitUntilIdle('bill', 'send', 'bill');
   expect([countSent(), await countFailed()]).toEqual([50, 0]);
+});
+
+test('three tasks whose backlogs hold up each other catch up', async () => {
+  const gate = hold('ring');
+  for (const space of ring) await insertRows(cluster(), { space, first: 1, last: 20, row: `{id, ${text}}` });
+  for (const name of ring) expect(await readShare(name, name)).toBeGreaterThan(1);
+
+  gate.resolve();
+  await waitUntilIdle(...ring, ...ring);
+  const countSeen = `return box.space[...]:pairs():grep(function(row) return row.text == 'seen' end):length()`;
+  expect(await Promise.all(ring.map((name) => lua(countSeen, name)))).toEqual([20, 20, 20]);
 });
 
 test('the backlogs of all spaces share one limit, and leave room for a task that keeps up', async () => {

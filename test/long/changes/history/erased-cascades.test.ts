@@ -28,6 +28,14 @@ const cluster = useShardedCluster({
         customer_id: { references: 'customers', on_remove: 'set_null' },
       }),
     },
+    friends: { fields: fieldsOf('id:unsigned') },
+    gifts: {
+      sharding_key: ['id'],
+      fields: fieldsOf('id:unsigned giver_id:unsigned? taker_id:unsigned?', {
+        giver_id: { references: 'friends' },
+        taker_id: { references: 'friends' },
+      }),
+    },
     carts: { sharding_key: ['id'], fields: fieldsOf('id:unsigned text:string') },
     items: {
       sharding_key: ['cart_id'],
@@ -127,6 +135,28 @@ test('the other rows lose the erased id in their history and their tasks, and no
     [await cluster().evaluate('shard-a', listReferences)].flat().map(String).toSorted();
   await waitFor('the tasks exist', async () => (await readReferences()).length === 3);
   expect(await readReferences()).toEqual(['2', '2', 'nil']);
+});
+
+test('two erased ids leave both references of a row, on each shard', async () => {
+  const giftIds = [1, 21];
+  await write('addFriends', 'friends: [{ id: 1 }, { id: 2 }]');
+  for (const id of giftIds) {
+    await write('addGift', `id: ${id}, giverId: 1, takerId: 2`);
+    await write('updateGift', `id: ${id}, giverId: null, takerId: null`);
+  }
+  for (const shard of cluster().shards)
+    expect(await cluster().evaluate(shard, 'return box.space.gifts:len()')).toBe(1);
+  await write('removeFriends', 'friends: [{ id: 1 }, { id: 2 }]');
+
+  expect(await command('erase friends 1 2')).toMatchObject({ code: 0 });
+  const version = { after: { giverId: null, takerId: null } };
+  for (const id of giftIds) {
+    const { giftHistory } = await send(
+      'ann',
+      `{ giftHistory(id: ${id}) { nodes { after { giverId takerId } } } }`,
+    );
+    expect(giftHistory.nodes).toEqual([version, version]);
+  }
 });
 
 test('a row that has got the id of a removed row keeps its history', async () => {
