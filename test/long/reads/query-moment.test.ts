@@ -164,6 +164,24 @@ test('a read without isolation sees the latest rows', async () => {
   expect(await readAround(raiseFirstPrice, { isolation: 'none' })).toEqual({ difference: 1, runs: 1 });
 });
 
+test.each([
+  ['orders', 2],
+  ['items', 3],
+])('a count through a relation keeps its moment if only %s have changed', async (space, field) => {
+  const change = (amount: number) =>
+    lua(
+      `box.begin() box.space.${space}:update(9, {{'+', ${field}, ${amount}}}) require('replicaset.leadership').commit()`,
+    );
+  const filter = { id: { eq: 9 }, total: { eq: 1 }, items: { price: { eq: 1 } } };
+  const script: Script<'orders'> = async ({ orders }) => {
+    await orders.get(1);
+    await change(1);
+    return orders.count(filter);
+  };
+  onTestFinished(async () => void (await change(-1)));
+  expect(await runQuery(caller, script, 'plainQuery')).toBe(1);
+});
+
 test('a query finds a row of its moment by another spelling of a collated value', async () => {
   const script: Script<'orders' | 'tags'> = async ({ orders, tags }) => {
     await orders.get(1);

@@ -21,7 +21,7 @@ import { mutation, t, task } from 'employee-gateway';
 ${probeSource}
 const reads = {
   row: async (db) => (await db.wallets.get(1)).balance,
-  count: (db) => db.visits.count(),
+  count: async (db) => (await db.wallets.count()) + (await db.visits.count()),
   list: async (db) => (await db.visits.find({ first: 1000 })).length,
 };
 export const report = task({ args: { read: t.string }, writes: ['mails'] }, async ({ read }, db, run) => {

@@ -66,9 +66,9 @@ test('clients have their identities, errors explain themselves, and the project 
   expect(await readdir(project, { recursive: true })).toEqual(before);
 });
 
-async function countChanges(gateway: TestGateway): Promise<number> {
-  const data = await gateway.as('unrestricted').request('{ employeeHistory { nodes { kind } } }');
-  return Object(data).employeeHistory.nodes.length;
+async function countChanges(gateway: TestGateway, singular = 'employee'): Promise<number> {
+  const data = await gateway.as('unrestricted').request(`{ history: ${singular}History { nodes { kind } } }`);
+  return Object(data).history.nodes.length;
 }
 
 test('reset restores rows and ids and forgets keys and the history, on each of several leaders', async () => {
@@ -78,8 +78,12 @@ test('reset restores rows and ids and forgets keys and the history, on each of s
     rates:create_index('id', {if_not_exists = true})
     rates:replace({1, require('ffi').cast('double', 1)})
   end`;
+  const adjust: Adjust = (config) => {
+    const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
+    spaces['notes'] = { fields: [{ name: 'id', type: 'unsigned' }] };
+  };
   const gateway = await start({
-    project: await createProject({ files: { 'migrations/0002_a.lua': migration } }),
+    project: await createProject({ files: { 'migrations/0002_a.lua': migration }, adjust }),
   });
   const admin = gateway.as('unrestricted');
   const options = { headers: { 'idempotency-key': 'same' } };
@@ -91,11 +95,12 @@ test('reset restores rows and ids and forgets keys and the history, on each of s
     expect(leader).not.toBe(killed);
     killed = leader;
     await admin.request(`mutation {
+      addNote(input: { id: 1 }) { bookmark }
       addEmployee(input: { id: 4, name: "X", position: "X", salary: 1 }) { bookmark }
       removeEmployees(input: { employees: [{ id: 1 }, { id: 4 }] }) { bookmark } }`);
-    expect(await countChanges(gateway)).toBe(4);
+    expect([await countChanges(gateway), await countChanges(gateway, 'note')]).toEqual([4, 1]);
     await gateway.reset();
-    expect(await countChanges(gateway)).toBe(0);
+    expect([await countChanges(gateway), await countChanges(gateway, 'note')]).toEqual([0, 0]);
   }
   await admin.request(hire, { name: 'E' });
   expect(await admin.request(hire, { name: 'F' })).toEqual({ addEmployee: { employee: { id: '4' } } });
