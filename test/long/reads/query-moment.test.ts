@@ -183,10 +183,10 @@ test.each([
 });
 
 test('a query finds a row of its moment by another spelling of a collated value', async () => {
+  const filter = { label: { eq: 'RED' } };
   const script: Script<'orders' | 'tags'> = async ({ orders, tags }) => {
     await orders.get(1);
     await send('mutation { removeTag(input: { id: 1 }) { bookmark } }');
-    const filter = { label: { eq: 'RED' } };
     return [await tags.count(filter), await tags.find({ filter })];
   };
   expect(await runQuery(caller, script, 'plainQuery')).toMatchObject([1, [{ label: 'Red' }]]);

@@ -71,6 +71,11 @@ async function countChanges(gateway: TestGateway, singular = 'employee'): Promis
   return Object(data).history.nodes.length;
 }
 
+const withNotes: Adjust = (config) => {
+  const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
+  spaces['notes'] = { fields: [{ name: 'id', type: 'unsigned' }] };
+};
+
 test('reset restores rows and ids and forgets keys and the history, on each of several leaders', async () => {
   const migration = `return function()
     box.space.employees:replace({2, 'Migrated', 'Developer', 1})
@@ -78,12 +83,8 @@ test('reset restores rows and ids and forgets keys and the history, on each of s
     rates:create_index('id', {if_not_exists = true})
     rates:replace({1, require('ffi').cast('double', 1)})
   end`;
-  const adjust: Adjust = (config) => {
-    const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
-    spaces['notes'] = { fields: [{ name: 'id', type: 'unsigned' }] };
-  };
   const gateway = await start({
-    project: await createProject({ files: { 'migrations/0002_a.lua': migration }, adjust }),
+    project: await createProject({ files: { 'migrations/0002_a.lua': migration }, adjust: withNotes }),
   });
   const admin = gateway.as('unrestricted');
   const options = { headers: { 'idempotency-key': 'same' } };

@@ -241,7 +241,8 @@ end
 
 --- True if nothing at all has changed since the mark.
 function Mark:is_present()
-    return self == latest and is_latest_present and latest_schema_version == binding.schema_version() and self.readable == marks.read_buckets()
+    local has_same_rows = self == latest and is_latest_present
+    return has_same_rows and latest_schema_version == binding.schema_version() and self.readable == marks.read_buckets()
 end
 
 --- Returns the token of a mark for the present, which reads of the spaces of the catalog can use for `hold` seconds.
