@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
 import type { TestGateway } from '../../../src/testing/testing.js';
 import { type Adjust, sectionOf } from '../../../tools/testkit/private-config.js';
@@ -17,6 +17,7 @@ const firstNames = ['John Doe', 'Jane Smith'];
 const operations = `import { query, t } from 'employee-gateway';
 export const me = query({ returns: t.json, permission: [] }, (_, db, { subject, claims }) => [subject, claims?.team ?? null, process.env.SHOP]);
 export const broken = query({ returns: t.int }, () => { throw new Error('no such luck'); });
+export const costly = query({ returns: t.int, cost: 1 }, (_, db) => db.employees.count());
 export const endless = query({ returns: t.int }, () => { console.log('looping'); for (;;); });`;
 
 const employeesOf = (config: Record<string, unknown>) =>
@@ -54,6 +55,10 @@ test('clients have their identities, errors explain themselves, and the project 
     errors: [{ path: ['broken'] }],
     message: expect.stringMatching(/no such luck\n.*operations\/a\.ts:3/),
   });
+  const printing = vi.spyOn(process.stderr, 'write');
+  await expect(gateway.as('unrestricted').request('{ costly }')).rejects.toThrow('ask the operator');
+  await expect.poll(() => printing.mock.calls.join()).toContain('raise or remove the option cost');
+  printing.mockRestore();
   await gateway.as('unrestricted').request(hire, { name: 'A' });
   expect(await readNames(other)).toEqual(firstNames);
   await other[Symbol.asyncDispose]();
@@ -61,10 +66,15 @@ test('clients have their identities, errors explain themselves, and the project 
   expect(await readdir(project, { recursive: true })).toEqual(before);
 });
 
-async function countChanges(gateway: TestGateway): Promise<number> {
-  const data = await gateway.as('unrestricted').request('{ employeeHistory { nodes { kind } } }');
-  return Object(data).employeeHistory.nodes.length;
+async function countChanges(gateway: TestGateway, singular = 'employee'): Promise<number> {
+  const data = await gateway.as('unrestricted').request(`{ history: ${singular}History { nodes { kind } } }`);
+  return Object(data).history.nodes.length;
 }
+
+const withNotes: Adjust = (config) => {
+  const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
+  spaces['notes'] = { fields: [{ name: 'id', type: 'unsigned' }] };
+};
 
 test('reset restores rows and ids and forgets keys and the history, on each of several leaders', async () => {
   const migration = `return function()
@@ -74,7 +84,7 @@ test('reset restores rows and ids and forgets keys and the history, on each of s
     rates:replace({1, require('ffi').cast('double', 1)})
   end`;
   const gateway = await start({
-    project: await createProject({ files: { 'migrations/0002_a.lua': migration } }),
+    project: await createProject({ files: { 'migrations/0002_a.lua': migration }, adjust: withNotes }),
   });
   const admin = gateway.as('unrestricted');
   const options = { headers: { 'idempotency-key': 'same' } };
@@ -86,11 +96,12 @@ test('reset restores rows and ids and forgets keys and the history, on each of s
     expect(leader).not.toBe(killed);
     killed = leader;
     await admin.request(`mutation {
+      addNote(input: { id: 1 }) { bookmark }
       addEmployee(input: { id: 4, name: "X", position: "X", salary: 1 }) { bookmark }
       removeEmployees(input: { employees: [{ id: 1 }, { id: 4 }] }) { bookmark } }`);
-    expect(await countChanges(gateway)).toBe(4);
+    expect([await countChanges(gateway), await countChanges(gateway, 'note')]).toEqual([4, 1]);
     await gateway.reset();
-    expect(await countChanges(gateway)).toBe(0);
+    expect([await countChanges(gateway), await countChanges(gateway, 'note')]).toEqual([0, 0]);
   }
   await admin.request(hire, { name: 'E' });
   expect(await admin.request(hire, { name: 'F' })).toEqual({ addEmployee: { employee: { id: '4' } } });
