@@ -79,8 +79,11 @@ export interface Gateway {
   readonly importedFiles: ImportedFiles;
   /** The warnings from the last load of the custom operations. */
   readonly operationWarnings: ReadonlySet<string>;
-  /** Resolves when requests are accepted, which can be before there is a leader. Rejects with OperatorError and cleans up. */
-  start(): Promise<{ readonly url: string }>;
+  /**
+   * Resolves when requests are accepted, which can be before there is a leader. No request and no task runs before `prepareNodes` has
+   * resolved, which is called once the nodes are polled. Rejects with OperatorError and cleans up.
+   */
+  start(prepareNodes?: () => Promise<void>): Promise<{ readonly url: string }>;
   /** Finishes the requests in flight, then closes the connections to the nodes. Returns the same promise on every call. */
   stop(): Promise<void>;
 }
@@ -259,7 +262,7 @@ export async function createGateway(
     logger.info({ url }, `Metrics at ${url}`);
   }
 
-  async function start(): Promise<{ readonly url: string }> {
+  async function start(prepareNodes?: () => Promise<void>): Promise<{ readonly url: string }> {
     const warnings = [...accessWarnings, ...warnOfUnservedVisitors(cluster), ...operationWarnings];
     for (const warning of mergeRepeatedWarnings(warnings, cluster.spaces)) logger.warn(warning);
 
@@ -272,13 +275,15 @@ export async function createGateway(
     cleanups.defer(logPauses(shards, { log: logger, isConcerned: () => isPausable(tasks.project) }));
     cleanups.defer(logRefusals(logger));
     cleanups.defer(() => tasks.stop());
-    if (startsTasks) tasks.start();
     cleanups.defer(() => server.stop());
 
     try {
       const { metricsAddress } = settings;
       if (metrics !== null && metricsAddress !== null) await serveMetrics(metrics, metricsAddress);
-      return await server.start();
+      return await server.start(async () => {
+        await prepareNodes?.();
+        if (startsTasks) tasks.start();
+      });
     } catch (error) {
       await stop();
       throw error;

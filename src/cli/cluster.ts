@@ -15,7 +15,7 @@ import { runCommand } from './run-command.js';
 const observerFactory: ClusterServiceFactory = {
   getListenAddress: () => null,
 
-  async open(configuration) {
+  async open(configuration, { prepareNodes }) {
     const { cluster, login, settings } = configuration;
     const { shards } = new ClusterConnection(configuration);
     const configWatcher = new ConfigWatcher({
@@ -28,15 +28,17 @@ const observerFactory: ClusterServiceFactory = {
     shards.start();
     configWatcher.start();
 
-    return {
-      shards,
-      url: null,
-      ready: (signal) => waitForViews(shards, hasLeaderWithSchema, signal),
-      stop: async () => {
-        await configWatcher.stop();
-        await shards.stop();
-      },
-    };
+    async function stop(): Promise<void> {
+      await configWatcher.stop();
+      await shards.stop();
+    }
+    try {
+      await prepareNodes(shards);
+    } catch (error) {
+      await stop();
+      throw error;
+    }
+    return { shards, url: null, ready: (signal) => waitForViews(shards, hasLeaderWithSchema, signal), stop };
   },
 };
 

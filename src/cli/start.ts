@@ -25,7 +25,7 @@ export async function runStartCommand(args: CommandArguments, shutdown: Shutdown
 const gatewayFactory: ClusterServiceFactory = {
   getListenAddress: ({ host, port }) => ({ host, port }),
 
-  async open(configuration, localNodes, terminal) {
+  async open(configuration, { localNodes, terminal, prepareNodes }) {
     // The gateway's code takes half a second to load, so it is loaded here, while the nodes start.
     const [{ createGateway }, { openLogFile }] = await Promise.all([
       import('../gateway.js'),
@@ -45,9 +45,9 @@ const gatewayFactory: ClusterServiceFactory = {
       logOutput: output,
       showWarning,
     });
-    const { url: listenUrl } = await gateway.start();
-    const url = replaceWildcardHost(listenUrl);
     const { shards } = gateway;
+    const { url: listenUrl } = await gateway.start(() => prepareNodes(shards));
+    const url = replaceWildcardHost(listenUrl);
 
     const ready = (signal: AbortSignal) =>
       waitForFirstResponse(url, { spaces: cluster.spaces, shards, signal });

@@ -2,7 +2,9 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { Clock } from '../base/clock.js';
 import type { LeadershipState, NodeView, ReplicaSetView } from '../replicaset/view.js';
 import {
+  countServedBuckets,
   decideWritableShare,
+  findLeaderStatus,
   listAllNodes,
   type ObservedShards,
   listReplicaSetViews,
@@ -30,7 +32,7 @@ interface HealthOptions {
  * | --- | --- |
  * | `/livez` | the process responds |
  * | `/startupz` | the state of every node is known, which takes 1 s at most |
- * | `/readyz` | there is a writable leader, in every shard that has buckets, and the gateway is not outdated |
+ * | `/readyz` | there is a writable leader with the spaces, in every shard that has buckets, and the gateway is not outdated |
  * | `/readyz/accepting` | always, unless the gateway is starting, stopping, outdated, or cut off from all shards for `requestTimeoutMs` or longer |
  *
  * Load balancers must use `/readyz/accepting`. Without a leader no gateway is ready, so a balancer that checks `/readyz`
@@ -61,11 +63,17 @@ export function addHealthRoutes(app: FastifyInstance, options: HealthOptions): v
   });
 }
 
-/** Returns `ready`, or the state of the first shard without a leader. */
-function decideReadiness(shards: ObservedShards): 'ready' | LeadershipState {
-  const leaderlessShard = listReplicaSetViews(shards).find(({ leader }) => leader === null);
-  if (leaderlessShard === undefined || decideWritableShare(shards) === 'all') return 'ready';
-  return leaderlessShard.state;
+/** Returns `ready`, `starting`, or the state of the first shard without a leader. */
+function decideReadiness(shards: ObservedShards): 'ready' | 'starting' | LeadershipState {
+  const views = listReplicaSetViews(shards);
+  const leaderlessShard = views.find(({ leader }) => leader === null);
+  if (leaderlessShard !== undefined && decideWritableShare(shards) !== 'all') return leaderlessShard.state;
+
+  // A new shard gets no requests while the others have all buckets.
+  const areBucketsServed = countServedBuckets(shards) === shards.bucketCount;
+  const leaders = views.flatMap((view) => findLeaderStatus(view) ?? []);
+  const neededLeaders = leaders.filter(({ buckets }) => !areBucketsServed || buckets?.active !== 0);
+  return neededLeaders.some((leader) => leader.isStarting === true) ? 'starting' : 'ready';
 }
 
 function describeCluster(shards: ObservedShards): object {

@@ -40,7 +40,7 @@ export interface HttpServer {
   /** The GraphQL API that is served, which can be replaced without a restart. */
   readonly api: Pick<ServedApi, 'current' | 'replace'>;
   /** Resolves when the server accepts connections. If it cannot listen, it stops itself and rejects with ListenError. */
-  start(): Promise<{ readonly url: string }>;
+  start(beforeListening?: () => Promise<void>): Promise<{ readonly url: string }>;
   /**
    * Makes the readiness checks fail, but serves requests for another `stopDelayMs`. Then the server refuses new requests, completes
    * running queries, mutations and exports, ends subscriptions, and closes WebSockets with the code 1001. Resolves when all connections are
@@ -77,8 +77,9 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     { isStopping, isStopTimeUp },
   );
 
-  async function start(): Promise<{ readonly url: string }> {
+  async function start(beforeListening?: () => Promise<void>): Promise<{ readonly url: string }> {
     await api.start();
+    await beforeListening?.();
     sockets.attach(app.server);
     try {
       await app.listen({ host, port, backlog: maxPendingConnections });

@@ -55,21 +55,25 @@ interface ClusterService {
   readonly url: string | null;
   /** The gateway to reload when a file of the project is saved; absent for an observer. */
   readonly gateway?: ReloadableGateway;
-  /** Resolves when the service can be used. Every shard has a leader with the declaration by then. Rejects with the signal's reason. */
+  /** Resolves when the service can be used. Rejects with the signal's reason. */
   ready(signal: AbortSignal): Promise<void>;
   /** Returns what the user must know about the state of the ready cluster. */
   listWarnings?(): readonly string[];
   stop(): Promise<void>;
 }
 
+interface ServiceContext {
+  readonly localNodes: LocalNodeControl;
+  readonly terminal: Terminal;
+  /** Resolves when the leaders have the declaration. The service must call it once it polls the nodes, and before it serves anything. */
+  readonly prepareNodes: (shards: ObservedShards) => Promise<void>;
+}
+
 export interface ClusterServiceFactory {
   /** Returns the address on which the gateway will listen; null for an observer. */
   readonly getListenAddress: (settings: Settings) => Address | null;
-  readonly open: (
-    configuration: Configuration,
-    localNodes: LocalNodeControl,
-    terminal: Terminal,
-  ) => Promise<ClusterService>;
+  /** Cleans up if it rejects. */
+  readonly open: (configuration: Configuration, context: ServiceContext) => Promise<ClusterService>;
 }
 
 /** How this process is asked to stop. */
@@ -190,7 +194,7 @@ async function runCluster(context: LaunchContext): Promise<void> {
   await restoreBackup?.();
   shutdown.signal.throwIfAborted();
 
-  // The leaders are stopped last, but are unknown until the service is open. So the cleanup step reads `shards` only when it runs.
+  // The leaders are stopped last, but are unknown until the service polls the nodes. So the cleanup step reads `shards` only when it runs.
   let shards: ObservedShards | null = null;
   releases.defer(() => {
     const leaders = shards === null ? [] : listLatestLeaders(shards);
@@ -202,21 +206,23 @@ async function runCluster(context: LaunchContext): Promise<void> {
   const nodeExit = watchForNodeExit(nodes);
   await nodes.start();
 
-  const nodeControl = new NodeControl(nodes, (line) => terminal.say(line));
-  const service = await factory.open(configuration, nodeControl, terminal);
-  releases.defer(() => service.stop());
-  shards = service.shards;
+  const starting = { nodes, nodeExited: nodeExit.signal };
+  const opening = Promise.withResolvers<LocalReleases>();
+  async function giveDeclaration(polled: ObservedShards): Promise<void> {
+    shards = polled;
+    const wait = (signal: AbortSignal) => waitForViews(polled, ({ state }) => state === 'led', signal);
+    const localReleases = await openLocalReleases(polled, context);
+    await waitForNodes({ ...starting, shards: polled, label: 'Waiting for a leader', wait }, context);
+    await localReleases.applyAtStart();
+    opening.resolve(localReleases);
+  }
 
-  const localReleases = await openLocalReleases(service, context);
-  const starting = { nodes, shards: service.shards, nodeExited: nodeExit.signal };
-  const waitForLeaders = (signal: AbortSignal) =>
-    waitForViews(service.shards, ({ state }) => state === 'led', signal);
-  await waitForNodes({ ...starting, label: 'Waiting for a leader', wait: waitForLeaders }, context);
-  await localReleases.applyAtStart();
-  await waitForNodes(
-    { ...starting, label: 'Preparing the spaces', wait: (signal) => service.ready(signal) },
-    context,
-  );
+  const localNodes = new NodeControl(nodes, (line) => terminal.say(line));
+  const service = await factory.open(configuration, { localNodes, terminal, prepareNodes: giveDeclaration });
+  releases.defer(() => service.stop());
+
+  const wait = (signal: AbortSignal) => service.ready(signal);
+  await waitForNodes({ ...starting, shards: service.shards, label: 'Preparing the spaces', wait }, context);
   const startupSeconds = measureSecondsSinceCommand();
   await waitForFollowers(service, shutdown);
   const viewAsLink = await describeViewAsLink(configuration, service.url);
@@ -226,7 +232,7 @@ async function runCluster(context: LaunchContext): Promise<void> {
   printWarnings(terminal, service.listWarnings?.() ?? []);
 
   const appliedPath = plan.gateway === null ? null : getAppliedConfigPath(configuration.settings.dataDir);
-  const stopReporting = reportShards(shards, {
+  const stopReporting = reportShards(service.shards, {
     terminal,
     configPath: configuration.cluster.path,
     appliedPath,
@@ -236,7 +242,7 @@ async function runCluster(context: LaunchContext): Promise<void> {
   releases.defer(stopSupervising);
   nodeExit.stopWatching();
 
-  await runUntilShutdown(service, localReleases, context);
+  await runUntilShutdown(service, await opening.promise, context);
 }
 
 /** Returns a signal that is aborted, with an error for the user, when a node exits unexpectedly. */
@@ -316,7 +322,7 @@ function listLatestLeaders(shards: ObservedShards): readonly string[] {
 }
 
 async function openLocalReleases(
-  { shards }: ClusterService,
+  shards: ObservedShards,
   { configuration, terminal, confirmedTypes, shutdown: { signal } }: LaunchContext,
 ): Promise<LocalReleases> {
   // Loaded on demand, because the nodes start only after all static imports.

@@ -36,6 +36,8 @@ export interface NodeStatus {
   readonly lsn: number;
   /** The number of the last migration; null before the first migration, and for a select-only node. */
   readonly schemaVersion: number | null;
+  /** True until the node can serve rows: it needs a declaration, and the spaces of the first one. Otherwise absent. */
+  readonly isStarting?: boolean | undefined;
   /** True while the gateway's user lacks a grant that the node's config.yaml has. */
   readonly awaitsGrants?: boolean | undefined;
   /** Null for a select-only node. */
@@ -342,6 +344,7 @@ const statusSchema = z
     read_only_reason: orNull(text),
     lsn: z.number().int().min(-1),
     schema_version: orNull(count),
+    is_starting: z.boolean().optional(),
     awaits_grants: z.boolean().optional(),
     monotonic_time: orNull(z.number()),
     wall_time: orNull(z.number()),
@@ -374,6 +377,7 @@ const statusSchema = z
       uptime,
       read_only_reason,
       schema_version,
+      is_starting,
       awaits_grants,
       monotonic_time,
       wall_time,
@@ -406,6 +410,7 @@ const statusSchema = z
       uptimeSeconds: uptime,
       readOnlyReason: read_only_reason,
       schemaVersion: schema_version,
+      isStarting: is_starting,
       awaitsGrants: awaits_grants,
     }),
   );

@@ -58,6 +58,13 @@ test('/readyz/accepting is 503 for a gateway that starts with a wrong password',
   expect(await probe('/readyz/accepting')).toEqual([503, { status: 'starting' }]);
 });
 
+test('/readyz is 503 until the leader has its spaces, while requests are accepted', async () => {
+  gateway = await startGateway({ authenticator: withPermissions('employees:read') });
+  gateway.replicaSet.observeNode('instance001', {}, { isStarting: true });
+  expect(await probe('/readyz')).toEqual([503, { status: 'starting' }]);
+  expect(await probe('/readyz/accepting')).toEqual([200, { status: 'accepting' }]);
+});
+
 test('the leader is shown with the permission cluster:read only, the status to all clients', async () => {
   gateway = await startGateway({ authenticator: withPermissions('employees:read') });
   expect(await probe('/readyz')).toEqual([200, { status: 'ready' }]);

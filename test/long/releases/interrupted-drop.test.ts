@@ -10,7 +10,7 @@ import { patience, useProject } from './project.js';
 /* `removed_spaces` with a rollback, a failover and an archive. Each test continues the one before. */
 
 const space = { fields: fieldsOf('id:unsigned text:string'), rows: [{ id: 1, text: 'First' }] };
-const { cluster, command, lua, release, save } = useProject(
+const { cluster, lua, release, save } = useProject(
   { faxes: space, notes: space },
   { expectedErrors: /removed_spaces/ },
 );

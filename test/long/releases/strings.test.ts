@@ -1,7 +1,6 @@
 import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { run } from '../../support/adopted.js';
 import { callerOf } from '../../support/callers.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { insertRows } from '../../support/insert-rows.js';
@@ -21,7 +20,7 @@ const declare = (email: object = {}, photo: object = {}) => ({
 const declareNotes = (text: object = {}) => ({
   notes: { fields: fieldsOf('id:unsigned text:string', { text: { min: 0, ...text } }) },
 });
-const { cluster, command, lua, plan, post, release, save, send } = useProject({
+const { cluster, command, lua, plan, post, release, send } = useProject({
   ...declare(),
   ...declareNotes(),
 });

@@ -1,13 +1,12 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as fc from 'fast-check';
-import { describe, expect, onTestFinished, test } from 'vitest';
-import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
+import { describe, expect, test } from 'vitest';
 import { placesOf, upload } from '../../cluster/import-export/imports.js';
 import { callerOf } from '../../support/callers.js';
 import { checkArbitrary, evaluateCheck, rowArbitrary, sampleFields } from '../../support/checks.js';
 import { compileSettings } from '../../support/compiled.js';
-import { callsTo, fieldsOf } from '../../support/existing-spaces.js';
+import { fieldsOf } from '../../support/existing-spaces.js';
 import { useProject } from '../releases/project.js';
 
 /* Constraints where they meet releases, imports, undo and concurrency. test/cluster/cases/constraints.yaml has the mutations. */
@@ -25,7 +24,7 @@ const shiftFields = fieldsOf('id:unsigned crew_id:unsigned? hours:unsigned', {
   crew_id: { references: 'crews', on_remove: 'set_null' },
 });
 
-const { cluster, command, gateway, lua, plan, post, release, save, send } = useProject(
+const { cluster, command, gateway, lua, plan, post, release, send } = useProject(
   {
     bids: { fields: fieldsOf('id:unsigned state:string', { state }) },
     folders: {

@@ -201,6 +201,7 @@ local function status(request)
         handover_cause = handover_cause,
         lsn = box.info.lsn,
         schema_version = schema.stored_version(),
+        is_starting = refusals.find_delay() ~= nil or nil,
         awaits_grants = grants.are_pending(leader.term),
         package_version = version,
         protocol = protocol.VERSION,

@@ -36,6 +36,16 @@ function refusals.wait_until_ready(explain)
     explain_delay = explain
 end
 
+--- Returns why this node cannot serve rows yet, or nil.
+---@return string?
+function refusals.find_delay()
+    local message = explain_delay and explain_delay()
+    if message == nil then
+        explain_delay = nil
+    end
+    return message
+end
+
 local function follow_list()
     local list = retired.list()
     if list == followed_list then
@@ -52,12 +62,9 @@ end
 ---@param hash string?
 ---@return table?
 function refusals.check(hash)
-    if explain_delay ~= nil then
-        local message = explain_delay()
-        if message ~= nil then
-            return {status = 'not_applied', code = 'TRY_AGAIN', message = message}
-        end
-        explain_delay = nil
+    local delay = refusals.find_delay()
+    if delay ~= nil then
+        return {status = 'not_applied', code = 'TRY_AGAIN', message = delay}
     end
     -- The usual call ends here. For it, the polls keep `is_refused` current.
     if hash == nil or (hash == active.hash and not is_refused[hash]) then
