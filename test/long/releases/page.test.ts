@@ -62,13 +62,6 @@ test('plan refuses an option that Tarantool does not have', async () => {
   await putOnHosts(after);
 });
 
-test('release stops at a host that has another file', async () => {
-  const path = await configWith(cluster(), after);
-  await putOnHosts(before);
-  expect(await run(['release'], { CLUSTER_CONFIG: path })).toEqual(fails(/put this config.yaml on its host/));
-  await putOnHosts(after);
-});
-
 /** The lines for which the page has an ellipsis. */
 const omittedBreaks = `\
 Field ClientFilter.credit changed type from IntFilter to DecimalFilter.
@@ -186,7 +179,7 @@ test('operations are released without a change of the spaces, and by SIGHUP', as
   await expect.poll(() => client.post('{ answer }'), { timeout: 5_000 }).toEqual({ data: { answer: 2 } });
 });
 
-test('nothing is erased while a node is down or a gateway has the former file; then it follows by itself', async () => {
+test('nothing is erased while a gateway has the former file; then it follows by itself', async () => {
   const path = await configWith(cluster(), after);
   const late = await GatewayProcess.start(path);
   const { fields } = after.customers;

@@ -98,8 +98,8 @@ test('a release drops the space with all copies of its rows, and warns of an unk
     return table.concat(names, ' ')`;
   expect(await lua(findSpacesWith, 'secret')).toBe('');
   expect(await lua(findSpacesWith, 'fax_ids')).toBe('');
-  // The last position of the log, and the keys of the writes.
-  expect(await lua(findSpacesWith, 'faxes')).toBe('records.changes requests');
+  // The list `removed_spaces`, the last position of the log, and the keys of the writes.
+  expect(await lua(findSpacesWith, 'faxes')).toBe('_schema records.changes requests');
   expect(await lua(`return box.space._priv:count(box.space._user.index.name:get('reader').id)`)).toBe(0);
 });
 
