@@ -194,6 +194,15 @@ function listMissingSequences(facts: ClusterFacts): readonly CheckVerdict[] {
   return [...new Set(texts)].map((text) => ok(text));
 }
 
+/** A leader creates the spaces of a new cluster within this time after it has got their declaration. */
+const maxCreationSeconds = 10;
+
+function isAwaitingFirstSpaces({ status }: DiagnosedNode): boolean {
+  const { declaration, lacksDeclaration } = status;
+  if (declaration === undefined) return lacksDeclaration !== undefined;
+  return declaration.ageSeconds < maxCreationSeconds;
+}
+
 /** Compares the schema version of the stored data with the version that the code on the nodes expects. */
 function checkSchemaVersion(nodes: readonly DiagnosedNode[]): CheckVerdict {
   // 0 before the first migration.
@@ -215,6 +224,8 @@ function checkSchemaVersion(nodes: readonly DiagnosedNode[]): CheckVerdict {
   if (Number(codeVersion) === storedVersion) return ok(`version ${storedVersion}`);
 
   const text = `${storedText}, application ${codeVersion}`;
+  if (storedVersion === 0 && nodes.some(isAwaitingFirstSpaces))
+    return warning(text, 'the leader creates the spaces when the first gateway has started');
   if (Number(codeVersion) > storedVersion)
     return error(text, 'wait a second for the migration; if it fails, read the log of the leader');
   return warning(text, 'install the newer application on the nodes again');
