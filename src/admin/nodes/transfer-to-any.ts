@@ -39,6 +39,8 @@ export async function transferToAny(
       } catch (error) {
         refuseIfDiskHangs(replicaSet.view);
         problems.add(explainNotWritable(replicaSet.view) ?? getErrorMessage(error));
+        const lack = replicaSet.view.nodes.find(({ name }) => name === candidate)?.status?.lacksDeclaration;
+        if (lack !== undefined) problems.add(`${candidate} serves no rows. ${lack}`);
         const isUnsupported = error instanceof NotAvailableError || error instanceof NodeOutdatedError;
         canRetry = !isUnsupported;
       }
