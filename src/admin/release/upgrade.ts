@@ -9,6 +9,8 @@ import { type CompiledDeclaration, compileDeclaration } from '../../records/decl
 import { parseDeclarationInSlices } from '../../records/declaration/declaration.js';
 import { computeVariant, isSameDeclaration } from '../../records/declaration/variant.js';
 import { findLeaderStatus } from '../../shards/observed-shards.js';
+import type { Shard } from '../../shards/shards.js';
+import { protocolVersion } from '../../tarantool/protocol-version.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { StoredSource } from '../steps/step-results.js';
 import type { UpgradeRequest } from '../steps/step-table.js';
@@ -30,7 +32,7 @@ export async function upgradeStoredDeclarations(
   const steps = nodes.withPreamble(await buildModuleLoader());
   let hasStored = false;
   for (const shard of nodes.shards.all) {
-    const { node, result: sources } = await steps.runOnLeader(shard, 'upgrade.read');
+    const { node, result: sources } = await steps.runOnLeader(shard, chooseReadStep(shard));
     if (sources.length === 0) continue;
 
     // The settings of the role are only in the file, and an upgrade must not change what running nodes serve.
@@ -43,6 +45,12 @@ export async function upgradeStoredDeclarations(
     hasStored = true;
   }
   return hasStored;
+}
+
+/** A leader of the previous release follows its file, so a compiled form from before its last restart can have outdated settings. */
+function chooseReadStep({ replicaSet }: Shard): 'upgrade.read' | 'upgrade.read_all' {
+  const leaderProtocol = findLeaderStatus(replicaSet.view)?.protocol ?? protocolVersion;
+  return leaderProtocol < protocolVersion ? 'upgrade.read_all' : 'upgrade.read';
 }
 
 async function buildModuleLoader(): Promise<string> {

@@ -127,6 +127,8 @@ export const stepTable = {
 
   /** Returns the stored declarations, oldest first; or none if they need no upgrade. */
   'upgrade.read': { arguments: takesNothing, result: z.array(storedSourceSchema) },
+  /** Returns the stored declarations, oldest first. */
+  'upgrade.read_all': { arguments: takesNothing, result: z.array(storedSourceSchema) },
   'upgrade.store': { arguments: takes<UpgradeRequest>(), result: success },
 
   'members.list': { arguments: takesNothing, result: z.array(registeredMemberSchema) },

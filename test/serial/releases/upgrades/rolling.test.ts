@@ -14,6 +14,7 @@ import { follow, textsOf, waitForList } from '../../../support/changes.js';
 import { TestCluster, withSettings } from '../../../support/cluster.js';
 import { fieldsOf } from '../../../support/existing-spaces.js';
 import { alsoOnTarantool2, needs } from '../../../support/needs.js';
+import { startWithOlderApplication } from '../../../support/older-nodes.js';
 import { extractOlderApplication } from '../../../support/older-versions.js';
 import { Launched } from '../../../support/processes/launched.js';
 import { buildOlderVersion, startOlderGateway } from '../../../support/processes/older-gateway.js';
@@ -27,6 +28,13 @@ const spaces = {
   events: { fields: fieldsOf('id:unsigned text:string'), search: ['text'] },
 };
 const settings = { ANONYMOUS_PERMISSIONS: 'events:read', STOP_TIMEOUT_MS: '100' };
+
+/** Gives the counters a nullable field with each of these names. */
+function withNotes(...names: readonly string[]) {
+  const notes = names.map((name) => ({ name, type: 'string', is_nullable: true }));
+  const counters = { fields: [...spaces.counters.fields, ...notes] };
+  return withSettings({ spaces: { ...spaces, counters } });
+}
 
 /** Increments a counter and adds an event, again and again. */
 class Traffic {
@@ -149,27 +157,95 @@ describe(`an upgrade from ${previousRelease}`, needs('the Git history'), () => {
   });
   afterAll(() => rm(folder, { recursive: true }));
 
-  test('and going back fail no write, and lose no event', alsoOnTarantool2, async () => {
-    const cluster = await TestCluster.start({ adjust: withSettings({ spaces }) });
-    onTestFinished(() => cluster.stop());
-    await waitForSchema(cluster);
-    const older = await serve(startOlderGateway(cluster, olderProgram, settings));
-    const current = await serve(startWithTokens(cluster, settings));
-    const { traffic, finish } = await startClients(older, current);
+  async function expectOlderCommand({ definition }: TestCluster, ...args: readonly string[]): Promise<void> {
+    const command = new Launched([...olderProgram, ...args], { CLUSTER_CONFIG: definition.path });
+    expect(await command.exit(), command.output).toBe(0);
+  }
 
-    // The previous release cannot found a cluster on the newest Tarantool, so the way back comes first.
-    cluster.setApplication(olderApplication);
-    await restartNodes(cluster, traffic);
-    const olderVersions = `${previousRelease} on ${cluster.tarantool.version}`;
-    expect(await listVersions(cluster)).toEqual(cluster.names.map(() => olderVersions));
-    expect(await expectCommand(cluster, 'check')).not.toContain(upgradeTarantoolAdvice);
+  test(
+    'going back and upgrading again fail no write, with a release between them',
+    alsoOnTarantool2,
+    async () => {
+      const cluster = await TestCluster.prepare({
+        adjust: withSettings({ spaces }),
+        storesDeclaration: 'never',
+      });
+      onTestFinished(() => cluster.stop());
+      await startWithOlderApplication(cluster, olderApplication);
+      const older = await serve(startOlderGateway(cluster, olderProgram, settings));
+      const current = await serve(startWithTokens(cluster, settings));
+      const { traffic, finish } = await startClients(older, current);
+      const olderVersions = `${previousRelease} on ${cluster.tarantool.version}`;
 
-    cluster.setApplication(bundledApplicationDir);
-    await restartNodes(cluster, traffic);
-    await finish();
-    expect(await listVersions(cluster)).not.toContain(olderVersions);
-    expect(await expectCommand(cluster, 'check', '--rows')).toContain('3 nodes have the same rows');
-  });
+      async function upgradeNodes(): Promise<void> {
+        expect(await expectCommand(cluster, 'upgrade')).toContain('Stored the compiled declaration');
+        cluster.setApplication(bundledApplicationDir);
+        await restartNodes(cluster, traffic);
+        expect(await listVersions(cluster)).not.toContain(olderVersions);
+      }
+
+      expect(await expectCommand(cluster, 'check')).not.toContain(upgradeTarantoolAdvice);
+      await upgradeNodes();
+      await cluster.reconfigure(withNotes('first'));
+      await expectCommand(cluster, 'release');
+
+      cluster.setApplication(olderApplication);
+      await restartNodes(cluster, traffic);
+      expect(await listVersions(cluster)).toEqual(cluster.names.map(() => olderVersions));
+      await cluster.reconfigure(withNotes('first', 'second'));
+      await expectOlderCommand(cluster, 'release');
+
+      await upgradeNodes();
+      await finish();
+      expect(await current.caller.post('{ counter(id: 1) { first second } }')).toEqual({
+        data: { counter: { first: null, second: null } },
+      });
+      expect(await expectCommand(cluster, 'check', '--rows')).toContain('3 nodes have the same rows');
+    },
+  );
+
+  test(
+    'a node that was restarted before the command does not lead or answer, and names it',
+    needs('Tarantool 3'),
+    async () => {
+      const cluster = await TestCluster.prepare({
+        names: ['a1', 'a2', 'a3'],
+        adjust: withSettings({ spaces }),
+        storesDeclaration: 'never',
+      });
+      onTestFinished(() => cluster.stop());
+      await startWithOlderApplication(cluster, olderApplication);
+      const { caller } = await serve(startOlderGateway(cluster, olderProgram, settings));
+      const traffic = new Traffic(caller);
+      onTestFinished(() => traffic.stop());
+      traffic.start();
+
+      // Among candidates, the first name has the priority.
+      await expectCommand(cluster, 'transfer', 'a2');
+      cluster.setApplication(bundledApplicationDir);
+      await cluster.kill('a1', 'SIGTERM');
+      await cluster.restart('a1');
+      await expectCommand(cluster, 'wait');
+      const refusal = { code: 1, output: expect.stringMatching(/Run\s+`employee-gateway\s+upgrade`/) };
+      expect(await cluster.readLogs(1_000)).toEqual(refusal.output);
+      expect(await runCommand(cluster, 'check')).toEqual(refusal);
+      expect(await runCommand(cluster, 'transfer', 'a1', '--timeout', '1')).toEqual(refusal);
+
+      // Replica reads go to the followers in turn.
+      const fromReplica = '{ counter(id: 1, read: { consistency: REPLICA }) { id } }';
+      for (let count = 0; count < 6; count++)
+        expect(await caller.post(fromReplica)).toEqual({ data: { counter: { id: '1' } } });
+
+      await cluster.kill('a2');
+      expect(await cluster.waitForLeader()).toBe('a3');
+      await traffic.waitForWrites();
+
+      await expectCommand(cluster, 'upgrade');
+      await expectCommand(cluster, 'transfer', 'a1');
+      await traffic.waitForWrites();
+      expect(traffic.errorCodes).toEqual([]);
+    },
+  );
 
   test(
     'takes Tarantool first and then the package, and fails no write',
@@ -177,7 +253,10 @@ describe(`an upgrade from ${previousRelease}`, needs('the Git history'), () => {
     async () => {
       const [olderTarantool, tarantool] = [findOlderTarantool(), await findTestTarantool()];
       if (olderTarantool === null) throw new Error('The older Tarantool is gone');
-      const cluster = await TestCluster.prepare({ adjust: withSettings({ spaces }) });
+      const cluster = await TestCluster.prepare({
+        adjust: withSettings({ spaces }),
+        storesDeclaration: 'never',
+      });
       onTestFinished(() => cluster.stop());
       cluster.setApplication(olderApplication, olderTarantool);
       await cluster.restart(...cluster.names);
@@ -197,11 +276,10 @@ describe(`an upgrade from ${previousRelease}`, needs('the Git history'), () => {
       for (const name of cluster.names) await cluster.evaluate(name, 'box.snapshot()');
       const between = `${previousRelease} on ${tarantool.version}`;
       expect(await listVersions(cluster)).toEqual(cluster.names.map(() => between));
-      const environment = { CLUSTER_CONFIG: cluster.definition.path };
-      const olderCheck = new Launched([...olderProgram, 'check', '--rows'], environment);
-      expect(await olderCheck.exit(), olderCheck.output).toBe(0);
+      await expectOlderCommand(cluster, 'check', '--rows');
       await expectCommand(cluster, 'check');
 
+      await expectCommand(cluster, 'upgrade');
       cluster.setApplication(bundledApplicationDir, tarantool);
       await restartNodes(cluster, traffic);
       await finish();

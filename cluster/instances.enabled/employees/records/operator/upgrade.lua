@@ -7,6 +7,8 @@ local upgrade = {}
 
 upgrade.read = steps.on_leader(storage.list_sources_to_upgrade)
 
+upgrade.read_all = steps.on_leader(storage.list_sources)
+
 -- Takes {declarations, current_hash}.
 upgrade.store = steps.writing_on_leader(function(request)
     storage.write(request.declarations, request.current_hash)

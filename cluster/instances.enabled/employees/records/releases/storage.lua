@@ -106,19 +106,27 @@ function storage.read_source(entry)
     return {spaces = spaces, access = read_value(build_access_key(entry.hash))}
 end
 
---- Returns what `employee-gateway upgrade` must compile: each declaration with its source, oldest first. Empty if nothing is missing.
----@return {hash: string, variant: string?, spaces: table, access: table?}[]
-function storage.list_sources_to_upgrade()
-    local list = storage.read_list()
+---@alias StoredSource {hash: string, variant: string?, spaces: table, access: table?}
+
+--- Returns each declaration with its source, oldest first.
+---@return StoredSource[]
+function storage.list_sources()
     local sources = setmetatable({}, {__serialize = 'seq'})
-    if storage.find_current(list) ~= nil and fun.all(storage.is_compiled, list) then
-        return sources
-    end
-    for i, entry in ipairs(list) do
+    for i, entry in ipairs(storage.read_list()) do
         local source = storage.read_source(entry)
         sources[i] = {hash = entry.hash, variant = entry.variant, spaces = source.spaces, access = source.access}
     end
     return sources
+end
+
+--- Returns what `employee-gateway upgrade` must compile: all sources, or none if nothing is missing.
+---@return StoredSource[]
+function storage.list_sources_to_upgrade()
+    local list = storage.read_list()
+    if storage.find_current(list) ~= nil and fun.all(storage.is_compiled, list) then
+        return setmetatable({}, {__serialize = 'seq'})
+    end
+    return storage.list_sources()
 end
 
 --- Returns a compiled space as JSON.
