@@ -31,6 +31,8 @@ WORKDIR /opt/employee-gateway
 COPY --from=package /package ./
 # Beside config.yaml, which is mounted as a single file.
 COPY --from=package /project /etc/employees
+# For Kubernetes, which updates a file only in a mounted folder.
+RUN ln -s /etc/mounted/config.yaml /etc/employees/mounted-config.yaml
 # A volume that compose.yaml mounts here inherits this owner.
 RUN install -d -o 1000 -g 1000 -m 700 /etc/passwords
 # The number of the image's user "node": Kubernetes cannot tell from a name that it is not root.

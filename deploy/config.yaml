@@ -1,5 +1,5 @@
 # The replica set on three hosts: host names, and passwords from the environment (ADMIN_PASSWORD, REPLICATOR_PASSWORD,
-# GATEWAY_PASSWORD). All nodes and gateways read the same file.
+# GATEWAY_PASSWORD). Nodes and gateways can read the same file: a node ignores its spaces.
 config:
   context:
     admin_password: { from: env, env: ADMIN_PASSWORD }

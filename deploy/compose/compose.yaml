@@ -19,6 +19,7 @@ x-node: &node
   stop_grace_period: 15s
   # For the passwords of further users, such as the user of the shards.
   env_file: passwords.env
+  configs: [{ source: nodes, target: /etc/employees/config.yaml }]
 
 x-gateway: &gateway
   image: employee-gateway
@@ -74,17 +75,14 @@ services:
     <<: *node
     environment: { TT_INSTANCE_NAME: instance001, <<: *node-environment }
     volumes: ['instance001:/opt/tarantool/employees/var']
-    configs: [{ source: cluster, target: /etc/employees/config.yaml }]
   instance002:
     <<: *node
     environment: { TT_INSTANCE_NAME: instance002, <<: *node-environment }
     volumes: ['instance002:/opt/tarantool/employees/var']
-    configs: [{ source: cluster, target: /etc/employees/config.yaml }]
   instance003:
     <<: *node
     environment: { TT_INSTANCE_NAME: instance003, <<: *node-environment }
     volumes: ['instance003:/opt/tarantool/employees/var']
-    configs: [{ source: cluster, target: /etc/employees/config.yaml }]
 
   # Writes the password files of the gateways, and exits. Compose cannot give a read-only container secrets from variables.
   passwords:
@@ -184,6 +182,7 @@ networks:
 
 configs:
   cluster: { file: ../config.yaml }
+  nodes: { file: node-config.yaml }
   balancer: { file: haproxy.cfg }
 
 volumes:

@@ -45,7 +45,7 @@ spec:
           env:
             - { name: HOST, value: '0.0.0.0' }
             - { name: PORT, value: '4000' }
-            - { name: CLUSTER_CONFIG, value: /etc/employees/config.yaml }
+            - { name: CLUSTER_CONFIG, value: /etc/employees/mounted-config.yaml }
             - { name: TARANTOOL_USER, value: gateway }
             # Until every node of Kubernetes has heard that this pod is going.
             - { name: STOP_DELAY_MS, value: '5000' }
@@ -77,12 +77,12 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
           volumeMounts:
-            # A single file: the image has the operations beside it. A changed ConfigMap has a new name, which replaces the pods.
-            - { name: cluster, mountPath: /etc/employees/config.yaml, subPath: config.yaml, readOnly: true }
+            # Kubernetes updates a mounted folder in the running pod, and the gateway loads the file at its release.
+            - { name: config, mountPath: /etc/mounted, readOnly: true }
             - { name: passwords, mountPath: /etc/passwords, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
-        - { name: cluster, configMap: { name: cluster } }
+        - { name: config, configMap: { name: gateway-config } }
         - name: passwords
           secret:
             secretName: passwords

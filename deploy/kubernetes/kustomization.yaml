@@ -16,6 +16,12 @@ generatorOptions:
 configMapGenerator:
   - name: cluster
     files: [config.yaml]
+  - name: nodes
+    files: [config.yaml=node-config.yaml]
+  # Keeps its name, so that a change replaces no pod.
+  - name: gateway-config
+    files: [config.yaml]
+    options: { disableNameSuffixHash: true, labels: { app: gateway } }
   - name: gateway
     envs: [gateway.env]
 secretGenerator:

@@ -14,7 +14,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: instance
-  # For `kubectl apply -l app=node`, which updates the nodes before the gateways.
+  # For `kubectl apply -l app=node`, which upgrades the nodes before the gateways.
   labels: { app: node }
 spec:
   serviceName: nodes
@@ -75,10 +75,10 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: var, mountPath: /opt/tarantool/employees/var }
-            - { name: cluster, mountPath: /etc/employees, readOnly: true }
+            - { name: config, mountPath: /etc/employees, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       volumes:
-        - { name: cluster, configMap: { name: cluster } }
+        - { name: config, configMap: { name: nodes } }
         - { name: tmp, emptyDir: {} }
   volumeClaimTemplates:
     - metadata: { name: var }

@@ -235,7 +235,7 @@ groups:
           or (max(employee_gateway_other_declarations) > 0 unless max(employee_gateway_release_preparing) > 0)
         for: 5m
         labels: { severity: ticket }
-        annotations: { summary: 'Nodes or gateways have different declarations of the spaces' }
+        annotations: { summary: 'Shards or gateways have different declarations of the spaces' }
       # Shards report at different moments, so moving buckets can appear as missing or duplicated.
       - alert: BucketsMissing
         expr: |

@@ -232,11 +232,17 @@ find_operator_host() {
   fail 'No host of a node responds to ssh'
 }
 
+# Runs the command $2 of the package that is installed on the host $1.
+run_installed() (
+  host=$1
+  name=$2
+  shift 2
+  on "$host" /usr/local/bin/employee-gateway "$name" --environment-file /etc/employees/operator.env "$@"
+)
+
 run_command() (
   host=$(find_operator_host)
-  name=$1
-  shift
-  on "$host" /usr/local/bin/employee-gateway "$name" --environment-file /etc/employees/operator.env "$@"
+  run_installed "$host" "$@"
 )
 
 # Runs the command import. A path that only this machine has is copied to the host for that time.
@@ -267,18 +273,45 @@ run_import() {
   return "$status"
 }
 
-# Copies the project into a separate folder on the host $1: a node that restarts meanwhile must not read the new config.yaml.
+# Copies the project into a separate folder on the host $1: a service that restarts meanwhile must not get the new files.
 stage_project() {
   copy_project "$1" "$staged_project"
   on "$1" cp "$staged_project/deploy/config.yaml" "$staged_project/config.yaml"
   print_operator_settings "$staged_project" | put_secret "$1" /etc/employees/plan.env
 }
 
+# Runs the command $2 of the copy that stage_project has put on the host $1.
+run_staged() (
+  host=$1
+  name=$2
+  shift 2
+  on "$host" "$staged_project/node_modules/.bin/employee-gateway" "$name" --environment-file /etc/employees/plan.env "$@"
+)
+
 plan() (
   host=$(find_operator_host)
   require_installed_address "$host"
   stage_project "$host"
-  on "$host" "$staged_project/node_modules/.bin/employee-gateway" plan --environment-file /etc/employees/plan.env "$@"
+  run_staged "$host" plan "$@"
+)
+
+# Prints the hosts of nodes that have another version of the package than the project.
+list_hosts_to_upgrade() {
+  for candidate in $(list_hosts employee-node@); do
+    manifest=$(on "$candidate" cat /opt/employee-gateway/package.json </dev/null 2>/dev/null) || continue
+    [ "$manifest" = "$(cat node_modules/employee-gateway/package.json)" ] || echo "$candidate"
+  done
+}
+
+# Runs `upgrade` if one of the given hosts runs its node. Call this before any host gets the package, with which a crashed node restarts.
+upgrade_running_nodes() (
+  for host in "$@"; do
+    on "$host" systemctl is-active --quiet "$(list_units "$host" employee-node@)" </dev/null || continue
+    stage_project "$host"
+    run_staged "$host" upgrade ||
+      fail 'Nothing was installed. Correct that, or else stop all nodes: then install upgrades them when they have started'
+    return
+  done
 )
 
 # Without --timeout, the command waits for as long as a node loads or copies its data.
@@ -323,6 +356,8 @@ install() {
   hosts=${named_hosts:-$(list_hosts employee-)}
   require_proxy_files $hosts
   require_versions $hosts
+  hosts_to_upgrade=$(list_hosts_to_upgrade)
+  upgrade_running_nodes $hosts_to_upgrade
   admit_nodes "$founders" $hosts
   for host in $hosts; do install_host "$host"; done
   # With only some hosts, the cluster can still be incomplete.
@@ -330,6 +365,8 @@ install() {
 
   reload_proxies
   wait_for_nodes
+  # For nodes that were stopped.
+  if [ -n "$hosts_to_upgrade" ]; then run_command upgrade; fi
   for host in $(list_hosts employee-gateway); do
     check_gateway "$host"
     wait_for_gateway "$host"
@@ -349,13 +386,30 @@ plan_release() (
   plan "$@"
 )
 
+# Only the gateways need the files. The other hosts get them if they respond, for the options of the nodes and for later commands.
+list_hosts_to_release() {
+  for candidate in $(list_hosts employee-); do
+    if has_unit "$candidate" employee-gateway || on "$candidate" true </dev/null; then
+      echo "$candidate"
+    else
+      echo "$candidate does not respond, and keeps its files. When it is back, run deploy.sh install $candidate" >&2
+    fi
+  done
+}
+
 release() {
+  operator_host=''
   require_proxy_files $(list_hosts employee-proxy)
   require_versions $(list_hosts employee-)
   plan_release "$@"
-  admit_nodes new-nodes $(list_hosts employee-)
-  for host in $(list_hosts employee-); do install_host "$host"; done
-  run_command release "$@"
+  hosts=$(list_hosts_to_release)
+  admit_nodes new-nodes $hosts
+  for host in $hosts; do
+    install_host "$host"
+    # Not find_operator_host: a host that is back by now would release its former file.
+    if has_unit "$host" employee-node@; then operator_host=${operator_host:-$host}; fi
+  done
+  run_installed "${operator_host:?No host of a node responds to ssh}" release "$@"
 }
 
 restart() {

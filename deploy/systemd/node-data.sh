@@ -170,8 +170,7 @@ restore() {
   incoming=$node_files/lib-incoming
   stage_project "$source_host"
   on "$source_host" sh -ec 'rm -rf "$1"; mkdir -m 700 "$1"; printf "DATA_DIR=%s\n" "$1" >>/etc/employees/plan.env' sh "$restored"
-  on "$source_host" "$staged_project/node_modules/.bin/employee-gateway" restore "$source_folder" \
-    --environment-file /etc/employees/plan.env "$@"
+  run_staged "$source_host" restore "$source_folder" "$@"
   for host in $node_hosts; do deliver_data "$host"; done
   on "$source_host" rm -rf "$restored"
 

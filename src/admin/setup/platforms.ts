@@ -22,7 +22,9 @@ interface PlatformInput {
 
 export interface Deployment {
   readonly configPath: string;
-  /** All generated files except config.yaml. */
+  /** The file without the declaration, for platforms that replace a container when its file changes. */
+  readonly nodeConfigPath?: string;
+  /** All other generated files. */
   readonly files: readonly GeneratedFile[];
   /** Only for systemd. */
   readonly hosts?: Hosts;
@@ -104,6 +106,7 @@ async function planCompose({
   const proxyConfig = await readShippedFile('deploy/compose/haproxy.cfg');
   return {
     configPath: 'deploy/config.yaml',
+    nodeConfigPath: 'deploy/compose/node-config.yaml',
     files: [...imageFiles, services, restrictProxy(proxyConfig, exposure)],
     notes: [...serviceNotes, ...describeExposure(exposure), foundingNote],
     nextStep:
@@ -131,6 +134,7 @@ async function planKubernetes({ config, choices, existingDockerfile }: PlatformI
   }));
   return {
     configPath: 'deploy/kubernetes/config.yaml',
+    nodeConfigPath: 'deploy/kubernetes/node-config.yaml',
     files: [...imageFiles, ...files],
     notes: [foundingNote],
     nextStep:

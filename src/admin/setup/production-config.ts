@@ -9,6 +9,7 @@ import {
   listChildMaps,
   mergePatch,
   parseEditable,
+  removeComments,
   removePath,
   removesPath,
   renameKeys,
@@ -20,6 +21,16 @@ export const generatedConfigMark = '# Written by `employee-gateway setup`';
 
 const header = `${generatedConfigMark}: the config.yaml of the project, with the addresses and passwords of production.
 # Change the spaces in the project's file, and options of production alone in deploy/overrides.yaml. Then run setup again.
+`;
+
+const nodeConfigHeader = `${generatedConfigMark}: the config.yaml of production without the settings of roles.records,
+# which the cluster stores. So a change of the spaces restarts no node. Each run of setup overwrites this file.
+`;
+
+/** An unknown setting. Without it, a gateway, a command or a node of 0.11.0 would take the file for a declaration without spaces. */
+const nodesOnlyMark = `
+roles_cfg:
+  roles.records: { only_for_nodes: true }
 `;
 
 /** The comment that `init` writes above the passwords, which is wrong in production. */
@@ -71,7 +82,7 @@ export class ProductionConfig {
     this.#document = parseEditable(projectText.replace(developmentComment, '').replace(schemaComment, ''));
     this.#root = getRoot(this.#document);
 
-    for (const scope of this.#listScopes()) {
+    for (const scope of listScopes(this.#root)) {
       for (const option of localOptions) removePath(scope, option.split('.'));
     }
     this.listenOn('0.0.0.0');
@@ -79,7 +90,7 @@ export class ProductionConfig {
     const overrides = parseOverrides(overridesText);
     if (overrides !== null) mergePatch(this.#root, overrides);
     this.#overrideScopes = this.#findOverrideScopes(overrides);
-    const innerScopes = this.#listScopes().filter((scope) => scope !== this.#root);
+    const innerScopes = listScopes(this.#root).filter((scope) => scope !== this.#root);
     this.hasOwnListenAddress = [overrides, ...innerScopes].some((scope) =>
       scope?.hasIn(['iproto', 'listen']),
     );
@@ -88,22 +99,22 @@ export class ProductionConfig {
 
   /** The names of the nodes, in the order of the file. */
   listNodeNames(): readonly string[] {
-    return [...this.#listInstances().keys()];
+    return [...listInstances(this.#root).keys()];
   }
 
   countReplicaSets(): number {
-    return this.#listReplicaSets().length;
+    return listReplicaSets(this.#root).length;
   }
 
   namesDataDirectories(): boolean {
-    return this.#listScopes().some((scope) =>
+    return listScopes(this.#root).some((scope) =>
       directoryOptions.some((option) => scope.hasIn(option.split('.'))),
     );
   }
 
   /** The largest `memtx.memory` of the file, or else the default, in bytes. */
   findMemoryLimit(): number {
-    const values = this.#listScopes().map((scope) => Number(scope.getIn(['memtx', 'memory'])));
+    const values = listScopes(this.#root).map((scope) => Number(scope.getIn(['memtx', 'memory'])));
     const limits = values.filter((value) => value > 0);
     return limits.length > 0 ? Math.max(...limits) : defaultOptions['memtx.memory'];
   }
@@ -111,7 +122,7 @@ export class ProductionConfig {
   /** Removes all other nodes. */
   keepNodes(names: readonly string[]): void {
     const otherNames = this.listNodeNames().filter((name) => !names.includes(name));
-    for (const replicaSet of this.#listReplicaSets()) {
+    for (const replicaSet of listReplicaSets(this.#root)) {
       for (const name of otherNames) removePath(replicaSet, ['instances', name]);
     }
   }
@@ -123,17 +134,17 @@ export class ProductionConfig {
 
   /** Names the nodes by their position in their replica set. */
   renameNodes(chooseName: (index: number) => string): void {
-    for (const replicaSet of this.#listReplicaSets())
+    for (const replicaSet of listReplicaSets(this.#root))
       renameKeys(ensureMap(replicaSet, 'instances'), chooseName);
   }
 
   /** Sets the addresses at which gateways, nodes and shards connect to each node. An address that the overrides give or remove stays so. */
   advertise(findHost: (node: string) => string): void {
     // A login for shards without an address would make Tarantool use the address of `listen`, which names no host.
-    const hasShardLogin = this.#listScopes().some((scope) =>
+    const hasShardLogin = listScopes(this.#root).some((scope) =>
       scope.hasIn(['iproto', 'advertise', 'sharding']),
     );
-    for (const [name, instance] of this.#listInstances()) {
+    for (const [name, instance] of listInstances(this.#root)) {
       const uri = `${findHost(name)}:${nodePort}`;
       instance.flow = false;
       const overrideScopes = this.#overrideScopes.get(instance) ?? [];
@@ -154,7 +165,7 @@ export class ProductionConfig {
     const usedNames = passwords.flatMap(
       (password) => /\{\{ *context\.(\S+?) *\}\}/.exec(password)?.[1] ?? [],
     );
-    const sources = this.#listScopes().flatMap((scope) => [...listChildMaps(scope, 'config', 'context')]);
+    const sources = listScopes(this.#root).flatMap((scope) => [...listChildMaps(scope, 'config', 'context')]);
     const variables = sources
       .filter(([name, source]) => usedNames.includes(name) && source.get('from') === 'env')
       .map(([, source]) => String(source.get('env')));
@@ -206,27 +217,36 @@ export class ProductionConfig {
   }
 
   #listUsers(): readonly (readonly [name: string, user: YAMLMap])[] {
-    return this.#listScopes().flatMap((scope) => [...listChildMaps(scope, 'credentials', 'users')]);
+    return listScopes(this.#root).flatMap((scope) => [...listChildMaps(scope, 'credentials', 'users')]);
   }
+}
 
-  /** All maps that can have options. */
-  #listScopes(): readonly YAMLMap[] {
-    return [this.#root, ...this.#listGroups(), ...this.#listReplicaSets(), ...this.#listInstances().values()];
-  }
+/** Returns the file for the containers of the nodes. Takes a valid config.yaml of production. */
+export function buildNodeConfig(productionText: string): string {
+  const document = parseEditable(productionText);
+  const root = getRoot(document);
+  // A comment about a space can belong to a neighboring key.
+  removeComments(document);
+  for (const scope of listScopes(root)) removePath(scope, ['roles_cfg', 'roles.records']);
+  mergePatch(root, getRoot(parseEditable(nodesOnlyMark)));
+  return nodeConfigHeader + document.toString({ lineWidth: 0 });
+}
 
-  #listGroups(): readonly YAMLMap[] {
-    return [...listChildMaps(this.#root, 'groups').values()];
-  }
+/** All maps that can have options. */
+function listScopes(root: YAMLMap): readonly YAMLMap[] {
+  return [root, ...listGroups(root), ...listReplicaSets(root), ...listInstances(root).values()];
+}
 
-  #listReplicaSets(): readonly YAMLMap[] {
-    return this.#listGroups().flatMap((group) => [...listChildMaps(group, 'replicasets').values()]);
-  }
+function listGroups(root: YAMLMap): readonly YAMLMap[] {
+  return [...listChildMaps(root, 'groups').values()];
+}
 
-  #listInstances(): ReadonlyMap<string, YAMLMap> {
-    return new Map(
-      this.#listReplicaSets().flatMap((replicaSet) => [...listChildMaps(replicaSet, 'instances')]),
-    );
-  }
+function listReplicaSets(root: YAMLMap): readonly YAMLMap[] {
+  return listGroups(root).flatMap((group) => [...listChildMaps(group, 'replicasets').values()]);
+}
+
+function listInstances(root: YAMLMap): ReadonlyMap<string, YAMLMap> {
+  return new Map(listReplicaSets(root).flatMap((replicaSet) => [...listChildMaps(replicaSet, 'instances')]));
 }
 
 function buildListenOption(host: string): YAMLMap {

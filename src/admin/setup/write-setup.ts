@@ -1,5 +1,6 @@
 import { OperatorError } from '../../base/errors.js';
 import { parseClusterConfig } from '../../config/cluster-config.js';
+import { buildNodeConfig } from './production-config.js';
 import { computeChecksum, type FileOutcome, type ProjectFiles } from './project-files.js';
 import type { SetupPlan } from './setup-plan.js';
 import { formatState, statePath } from './state.js';
@@ -30,11 +31,19 @@ export async function writeSetup(plan: SetupPlan): Promise<SetupResult> {
     outcomes.set(file.path, await project.update(file, checksums[file.path]));
     checksums[file.path] = computeChecksum(file.text);
   }
+  const configText = await readUsableConfig(plan);
+  const { nodeConfigPath: path } = deployment;
+  if (path !== undefined && configText !== null)
+    outcomes.set(path, await project.write({ path, text: buildNodeConfig(configText) }));
+
   const hosts = deployment.hosts ?? plan.previous?.hosts;
   const stateText = formatState({ platform, hosts, exposures: plan.exposures, checksums });
   outcomes.set(statePath, await project.write({ path: statePath, text: stateText }));
 
-  return { outcomes, problems: await findProblems(plan, outcomes) };
+  return {
+    outcomes,
+    problems: findProblems(outcomes, { configPath: config.path, isUsable: configText !== null }),
+  };
 }
 
 async function completeGitignore(project: ProjectFiles): Promise<FileOutcome> {
@@ -47,27 +56,29 @@ async function completeGitignore(project: ProjectFiles): Promise<FileOutcome> {
   return project.write({ path: gitignorePath, text: `${text}${separator}${missingLines.join('\n')}\n` });
 }
 
-async function findProblems(plan: SetupPlan, outcomes: SetupResult['outcomes']): Promise<readonly string[]> {
-  const configPath = plan.config.path;
+function findProblems(
+  outcomes: SetupResult['outcomes'],
+  { configPath, isUsable }: { configPath: string; isUsable: boolean },
+): readonly string[] {
   const problems = [...outcomes]
     .filter(([path, outcome]) => outcome === 'conflict' && path !== configPath)
     .map(([path]) => `${path} has your edits: take over the changes of ${path}.new, and delete that file`);
 
-  if (outcomes.get(configPath) === 'conflict' || !(await hasDeclarationOfProject(plan)))
+  if (outcomes.get(configPath) === 'conflict' || !isUsable)
     problems.push(
       `${configPath} has your edits, and does not follow the project: move the edits to deploy/overrides.yaml, delete ${configPath}, and run setup again`,
     );
   return problems;
 }
 
-/** False if an edited config.yaml of production is invalid, or has other spaces than the project. */
-async function hasDeclarationOfProject({ project, config, declarationHash }: SetupPlan): Promise<boolean> {
+/** Resolves to the config.yaml of production, with the edits of the user. Null if it is invalid, or has other spaces than the project. */
+async function readUsableConfig({ project, config, declarationHash }: SetupPlan): Promise<string | null> {
   const text = (await project.read(config.path)) ?? '';
-  if (text === config.text) return true;
+  if (text === config.text) return text;
   try {
-    return parseClusterConfig(config.path, text).declaration.hash === declarationHash;
+    return parseClusterConfig(config.path, text).declaration.hash === declarationHash ? text : null;
   } catch (error) {
-    if (error instanceof OperatorError) return false;
+    if (error instanceof OperatorError) return null;
     throw error;
   }
 }

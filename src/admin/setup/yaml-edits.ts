@@ -30,6 +30,19 @@ function removeAnchors(tree: Parameters<typeof visit>[0]): void {
   });
 }
 
+/** Also removes the empty lines. */
+export function removeComments(document: Document): void {
+  document.commentBefore = null;
+  document.comment = null;
+  visit(document, {
+    Node(_key, node) {
+      delete node.commentBefore;
+      delete node.comment;
+      delete node.spaceBefore;
+    },
+  });
+}
+
 /** Returns the map at a path below `parent`. Creates it where the path is missing, or has another value. */
 export function ensureMap(parent: YAMLMap, ...path: readonly string[]): YAMLMap {
   let map = parent;

@@ -34,6 +34,7 @@ const follower = (upstream: object) => ({
 
 test.each([
   [{ status: 'loading' }, '1 the status of the node is loading'],
+  [{ status: 'running', needs_upgrade: true }, '1 the node serves no rows: run `employee-gateway upgrade`'],
   [follower({ status: 'stopped' }), '1 the replication from the leader is stopped'],
   [follower({ status: 'follow', lag: 60.5 }), '1 the node is 60 s behind the leader'],
   [follower({ status: 'follow', lag: 0.01 }), '0 ready'],

@@ -67,15 +67,28 @@ describe('setup on hosts', needs('Tarantool 3', 'network namespaces', 'systemd w
     );
   });
 
-  test('one command releases a field that was added to the config.yaml of the project', async () => {
+  test('one command releases a new field of the project, although the host of a node does not get the file', async () => {
     const config = await readFile(inProject('config.yaml'), 'utf8');
     const field = '          - { name: city, type: string, default: Oslo }\n';
     await writeFile(inProject('config.yaml'), config.replace(/^ +rows:\n(?: +- .*\n)+/m, field));
 
-    expect(await run('deploy/systemd/deploy.sh release')).toMatch(/^Released \w+$/m);
+    // Without this file, ssh does not reach the host.
+    await run('mv ../db1/pid ../db1/hidden-pid');
+    const output = await run('deploy/systemd/deploy.sh release').finally(() =>
+      run('mv ../db1/hidden-pid ../db1/pid'),
+    );
+    expect(output).toMatch(/^Released \w+$/m);
+    expect(output).toContain('When it is back, run deploy.sh install db1');
     expect(await query('{ employee(id: 1) { name city } }')).toEqual({
       data: { employee: { name: 'Ann', city: 'Oslo' } },
     });
+  });
+
+  test('install runs upgrade before any host gets another version of the package', async () => {
+    await hosts.run('db2', `sed -i 's/"version": "/&0./' /opt/employee-gateway/package.json`);
+    expect(await run('deploy/systemd/deploy.sh install db1')).toMatch(
+      /needs an upgrade\n(?:.*\n)*Installing db1/,
+    );
   });
 
   test('the arguments of run reach the command as they are', async () => {

@@ -16,11 +16,14 @@ local MAX_LAG_SECONDS = 5
 local YAML_DOCUMENT_END = '\n...\n'
 -- A Lua expression, which the console evaluates to a ProbedState.
 local STATE_QUERY = '{status = box.info.status, is_read_only = box.info.ro, election = box.info.election,'
-    .. ' leader = box.info.replication[box.info.election.leader]}\n'
+    .. ' leader = box.info.replication[box.info.election.leader],'
+    .. ' needs_upgrade = box.info.status == "running" and package.loaded["records.releases.stored"] ~= nil'
+    .. ' and require("records.releases.stored").needs_upgrade()}\n'
 
 ---@class ProbedState
 ---@field status string
 ---@field is_read_only boolean
+---@field needs_upgrade boolean
 ---@field election {state: string}
 ---@field leader? {upstream?: {status: string, lag?: number}}
 
@@ -48,6 +51,9 @@ local function find_problem(state)
         return 'the node does not reply on its console socket'
     elseif state.status ~= 'running' then
         return ('the status of the node is %s'):format(state.status or 'unknown')
+    elseif state.needs_upgrade then
+        -- A rollout then stops, while the other nodes still serve.
+        return 'the node serves no rows: run `employee-gateway upgrade`'
     elseif state.election.state == 'leader' then
         return state.is_read_only and 'the node is elected, but not writable yet' or nil
     elseif state.leader == nil then

@@ -56,6 +56,13 @@ describe('deploy/compose/compose.yaml', () => {
     }
   });
 
+  test('gives the nodes the file without the spaces, and the gateways the whole file', () => {
+    const listFiles = (pattern: RegExp) =>
+      new Set(named(pattern).flatMap(([, each]) => each.configs.map(({ source }) => configs[source]?.file)));
+    expect(listFiles(/^instance/)).toEqual(new Set(['node-config.yaml']));
+    expect(listFiles(/^(gateway|tools)/)).toEqual(new Set(['../config.yaml']));
+  });
+
   test('gives the nodes the passwords that deploy/config.yaml asks for', async () => {
     const text = await readDeployed('config.yaml');
     const asked = [...text.matchAll(/env: (\w+_PASSWORD)/g)].map(([, name]) => name);

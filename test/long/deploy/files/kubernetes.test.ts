@@ -75,10 +75,13 @@ const service = z.looseObject({
 const budget = z.looseObject({
   spec: z.looseObject({ selector: z.object({ matchLabels: labels }) }),
 });
+const fileGenerator = z.object({ name: z.string(), files: z.tuple([z.string()]) });
 const kustomization = z.looseObject({
   resources: z.array(z.string()),
   configMapGenerator: z.tuple([
-    z.object({ name: z.string(), files: z.tuple([z.string()]) }),
+    fileGenerator,
+    fileGenerator,
+    fileGenerator,
     z.object({ name: z.string(), envs: z.tuple([z.string()]) }),
   ]),
   secretGenerator: z.tuple([z.object({ name: z.string(), envs: z.tuple([z.string()]) })]),
@@ -100,6 +103,7 @@ async function read(file: string) {
 const { resources, configMapGenerator, secretGenerator, images } = kustomization.parse(
   (await readYaml('kubernetes/kustomization.yaml'))[0],
 );
+const [toolsMap, nodesMap, gatewayMap, settingsMap] = configMapGenerator;
 const nodes = await read('nodes.yaml');
 const gateway = await read('gateway.yaml');
 const dockerfile = await readDeployed('Dockerfile');
@@ -157,15 +161,16 @@ describe.each([
       ...spec.volumeClaimTemplates.map(({ metadata }) => metadata.name),
     ];
     for (const { name } of only.volumeMounts) expect(known).toContain(name);
-    const [{ name: configMap, files }] = configMapGenerator;
-    expect(files).toEqual(['config.yaml']);
-    const volume = pod.volumes.find((each) => each.configMap?.name === configMap);
-    expect(only.volumeMounts.find(({ name }) => name === volume?.name)).toMatchObject(
-      // A mounted folder would hide the operations in the image of the gateway.
-      only.image === 'employee-gateway'
-        ? { mountPath: '/etc/employees/config.yaml', subPath: 'config.yaml' }
-        : { mountPath: '/etc/employees' },
+    const isNode = only.image === 'employee-node';
+    const volume = pod.volumes.find(
+      ({ configMap }) => configMap?.name === (isNode ? nodesMap : gatewayMap).name,
     );
+    // Kubernetes would not update a file with a subPath.
+    const { mountPath, ...mount } = only.volumeMounts.find(({ name }) => name === volume?.name) ?? {};
+    expect(mount).not.toHaveProperty('subPath');
+    const linkPath = only.env.find(({ name }) => name === 'CLUSTER_CONFIG')?.value;
+    const path = `${mountPath}/config.yaml`;
+    expect(dockerfile).toContain(isNode ? `"--config", "${path}"` : `ln -s ${path} ${linkPath}\n`);
     expect(pod.securityContext.runAsUser).toBe(1000);
     expect(only.securityContext).toEqual({
       allowPrivilegeEscalation: false,
@@ -202,7 +207,7 @@ test('nodes.yaml keeps the data of a node in a volume where the image writes it'
 test('gateway.yaml sets nothing that is no setting', () => {
   const { containers } = gateway.workload.spec.template.spec;
   const [{ env, envFrom, ports }] = containers;
-  expect(envFrom.map(({ configMapRef }) => configMapRef?.name)).toEqual([configMapGenerator[1].name]);
+  expect(envFrom.map(({ configMapRef }) => configMapRef?.name)).toEqual([settingsMap.name]);
   const given = env.map(({ name, value = '' }) => [name, value]);
   const variables = { ...Object.fromEntries(given), ...settingsOfGateway };
   expect(Object.keys(variables).filter((name) => !settingNames.has(name))).toEqual([]);
@@ -231,9 +236,9 @@ test('gateway.yaml mounts the passwords of the gateway, and no others, where its
 });
 
 test('the files that kustomization.yaml names are there, or are made from an example that is', async () => {
-  for (const file of [...resources, ...configMapGenerator[0].files])
-    await stat(deployed(`kubernetes/${file}`));
-  for (const file of [secretGenerator[0].envs[0], configMapGenerator[1].envs[0]])
+  for (const file of [...resources, ...toolsMap.files, ...nodesMap.files, ...gatewayMap.files])
+    await stat(deployed(`kubernetes/${file.replace(/.*=/, '')}`));
+  for (const file of [secretGenerator[0].envs[0], settingsMap.envs[0]])
     await stat(deployed(`kubernetes/${file}.example`));
   const asked = [...(await readDeployed('kubernetes/config.yaml')).matchAll(/env: (\w+_PASSWORD)/g)];
   expect(Object.keys(passwords)).toEqual(asked.map(([, name]) => name));

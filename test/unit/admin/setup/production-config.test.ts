@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { buildNodeConfig } from '../../../../src/admin/setup/production-config.js';
 import { asObject } from '../../../../src/base/json.js';
 import { findReplicaSets } from '../../../../src/config/instances.js';
 import { parseTarantoolYaml } from '../../../../src/config/tarantool-yaml.js';
@@ -22,16 +23,61 @@ groups:
       replicaset002: { instances: { instance004: {} } }
 `;
 
-test.each([
+const containerPlatforms = [
   ['compose', 'config.yaml'],
   ['kubernetes', 'kubernetes/config.yaml'],
-] as const)('for %s, the nodes get the options of the shipped deploy/%s', async (platform, path) => {
+] as const;
+
+test.each(containerPlatforms)(
+  'for %s, the nodes get the options of the shipped deploy/%s',
+  async (platform, path) => {
+    const project = await createProject();
+    await project.setUp({ platform });
+    const [options] = listNodeOptions(await project.read(`deploy/${path}`));
+    const firstName = platform === 'compose' ? 'instance001' : 'instance-0';
+    const shipped = (await readDeployed(path)).replaceAll('{{ instance_name }}', firstName);
+    expect(options).toEqual(listNodeOptions(shipped)[0]);
+  },
+);
+
+test.each(containerPlatforms)(
+  'for %s, the shipped file of the nodes follows deploy/%s',
+  async (platform, path) => {
+    const shipped = await readDeployed(`${platform}/node-config.yaml`);
+    expect(listNodeOptions(shipped)).toEqual(listNodeOptions(buildNodeConfig(await readDeployed(path))));
+  },
+);
+
+test.each(containerPlatforms)(
+  'for %s, a changed declaration changes only deploy/%s',
+  async (platform, path) => {
+    const project = await createProject();
+    await project.setUp({ platform });
+    await project.edit('config.yaml', '- name: salary', '- name: wage');
+    await project.edit(
+      'config.yaml',
+      '  roles.records:\n',
+      '  # A remark.\n  roles.records:\n    idempotency_ttl: 900\n',
+    );
+    await project.edit('config.yaml', /^groups:/m, '# Another remark.\ngroups:');
+    const { outcomes } = await project.setUp();
+    const writtenPaths = outcomes.keys().filter((each) => outcomes.get(each) === 'written');
+    expect([...writtenPaths]).toEqual([`deploy/${path}`, 'deploy/setup.json']);
+  },
+);
+
+test('the file of the nodes has the options of an edited config.yaml, and no gateway takes it', async () => {
+  const path = 'deploy/compose/node-config.yaml';
   const project = await createProject();
-  await project.setUp({ platform });
-  const [options] = listNodeOptions(await project.read(`deploy/${path}`));
-  const firstName = platform === 'compose' ? 'instance001' : 'instance-0';
-  const shipped = (await readDeployed(path)).replaceAll('{{ instance_name }}', firstName);
-  expect(options).toEqual(listNodeOptions(shipped)[0]);
+  await project.setUp({ platform: 'compose' });
+  await project.edit('deploy/config.yaml', 'failover: election', 'failover: election\n  timeout: 0.5');
+  await project.setUp();
+
+  const listOptions = async (file: string) =>
+    listNodeOptions(await project.read(file)).map(({ roles_cfg: _settings, ...options }) => options);
+  expect(await project.read(path)).toContain('timeout: 0.5');
+  expect(await listOptions(path)).toEqual(await listOptions('deploy/config.yaml'));
+  await expect(project.readCluster(path)).rejects.toThrow('only_for_nodes');
 });
 
 test('a changed space reaches production with the spelling of its values', async () => {
@@ -148,7 +194,7 @@ test('the project gets each file that kustomization.yaml names', async () => {
   const project = await createProject();
   const { outcomes } = await project.setUp({ platform: 'kubernetes' });
   const kustomization = await project.read('deploy/kubernetes/kustomization.yaml');
-  const names = kustomization.replaceAll(/#.*/g, '').match(/\w+\.(?:yaml|env)\b/g) ?? [];
+  const names = kustomization.replaceAll(/#.*/g, '').match(/[\w-]+\.(?:yaml|env)\b/g) ?? [];
   expect(names).toContain('tools.yaml');
   expect(names.filter((name) => !outcomes.has(`deploy/kubernetes/${name}`))).toEqual([]);
 });
