@@ -207,7 +207,7 @@ export const errorCodeGroups = {
     },
     NODE_OUTDATED: {
       cause:
-        'The `node` has an older version than the gateway or another `config.yaml`, or a space [differs from its declaration](releases.md).',
+        'The `node` has an older version than the gateway, the file of the gateway is not released, or a space [differs from its declaration](releases.md).',
       remedy: '[Finish the upgrade](upgrading.md) or the [release](releases.md), or correct the declaration.',
       retryable: true,
     },
