@@ -38,6 +38,8 @@ const compose = z.looseObject({
 
 const { services, configs, volumes } = compose.parse((await readYaml('compose/compose.yaml'))[0]);
 const named = (pattern: RegExp) => Object.entries(services).filter(([name]) => pattern.test(name));
+const listFiles = (pattern: RegExp) =>
+  new Set(named(pattern).flatMap(([, each]) => each.configs.map(({ source }) => configs[source]?.file)));
 const dockerfile = await readDeployed('Dockerfile');
 const passwords = await readEnvironment('compose/passwords.env.example');
 /** `${NAME:?why}`: a variable without which nothing starts. */
@@ -57,8 +59,6 @@ describe('deploy/compose/compose.yaml', () => {
   });
 
   test('gives the nodes the file without the spaces, and the gateways the whole file', () => {
-    const listFiles = (pattern: RegExp) =>
-      new Set(named(pattern).flatMap(([, each]) => each.configs.map(({ source }) => configs[source]?.file)));
     expect(listFiles(/^instance/)).toEqual(new Set(['node-config.yaml']));
     expect(listFiles(/^(gateway|tools)/)).toEqual(new Set(['../config.yaml']));
   });
