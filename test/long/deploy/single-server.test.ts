@@ -18,7 +18,8 @@ const importedRows = 100_000;
 const idlePollIntervalMs = 1_000;
 
 /** The longer deadline is for the other test files, which share the cores. */
-const settings = 'ANONYMOUS_PERMISSIONS=employees:read,employees:write\nREQUEST_TIMEOUT_MS=30000\n';
+const settings =
+  'ANONYMOUS_PERMISSIONS=employees:read,employees:write,salaries:read\nREQUEST_TIMEOUT_MS=30000\n';
 
 const reportSchema = z.object({
   failures: z.array(z.string()),
