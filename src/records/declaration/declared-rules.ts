@@ -410,12 +410,15 @@ function parseConditions(conditions: unknown, field: SpaceField, context: RuleCo
 
 function parseClaim(claim: unknown, field: SpaceField, context: RuleContext): Rule {
   if (typeof claim !== 'string' || claim === '') return recordMistake(context, 'must be the name of a claim');
-  if (field.collation !== null)
-    return recordMistake(
-      context,
-      `cannot test ${context.space.name}.${field.name}, whose collation would give jose@exämple.com the rows of jose@example.com; delete \`collation: ${field.collation}\` from that field`,
-    );
-  return { kind: 'claim', field: field.name, claim };
+  const comparison: Rule = { kind: 'claim', field: field.name, claim };
+  if (field.collation === null) return comparison;
+
+  const refusal = recordMistake(
+    context,
+    `cannot test ${context.space.name}.${field.name}, whose collation would give jose@exämple.com the rows of jose@example.com; delete \`collation: ${field.collation}\` from that field`,
+  );
+  // The field still holds owners, which a new `lowercase` must not merge.
+  return combineWithAnd([refusal, comparison]);
 }
 
 /** Parses the comparison of a field with a constant: a boolean flag, one value or a list, depending on the operator. */

@@ -1,12 +1,17 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { prepareStepCall } from '../../../src/admin/steps/step-protocol.js';
+import { readClusterConfig } from '../../../src/config/cluster-config.js';
+import { compileConfig } from '../../../src/config/compiled-config.js';
+import { createConsoleEvaluator } from '../../../src/local/node-console.js';
 import type { Launched } from '../../support/processes/launched.js';
 import { Place } from '../../support/processes/place.js';
 
-/* Rows and spaces that contradict a changed declaration: npm start is ready, and everything that people look at names them. */
+/* Rows and spaces that contradict a stored declaration: npm start is ready, and everything that people look at names them. */
 
 let place: Place;
+let refused: Launched;
 let start: Launched;
 
 /** Declares employees with unique names or without, and offices, whose title has this type. */
@@ -26,6 +31,20 @@ const otherType =
 
 const omitLines = (output: string): string => output.replaceAll(/line \d+, /g, '');
 
+/** Stores the declaration of config.yaml, as a release does whose plan has passed before the rows were written. */
+async function storeWithoutPlan(): Promise<void> {
+  const declaration = await compileConfig(await readClusterConfig(place.configPath));
+  await declare(false, 'string');
+  const former = place.start();
+  const [, leader = ''] = await former.waitForOutput(/(instance\d+) .* leader +process/);
+  const call = prepareStepCall('release.store', declaration);
+  const evaluate = createConsoleEvaluator(place.dataDir);
+  call.parseOutput(leader, await evaluate(leader, call.expression, AbortSignal.timeout(30_000)));
+  former.signal('SIGTERM');
+  await former.exit();
+  await declare(true, 'unsigned');
+}
+
 beforeAll(async () => {
   place = await Place.create();
   await declare(false, 'string');
@@ -38,6 +57,10 @@ beforeAll(async () => {
   first.signal('SIGTERM');
   await first.exit();
   await declare(true, 'unsigned');
+  refused = place.start();
+  await refused.exit();
+
+  await storeWithoutPlan();
   start = place.start();
   await start.waitForOutput(isUp);
 });
@@ -47,6 +70,12 @@ async function run(command: string, ...options: readonly string[]) {
   const launched = place.run([command, ...options]);
   return { code: await launched.exit(), output: launched.output };
 }
+
+test('npm start refuses such a change, and names the rows', async () => {
+  expect(await refused.exit()).toBe(1);
+  expect(omitLines(refused.output)).toContain(`  - field name: ${equalNames}`);
+  expect(refused.output).toContain('nothing was changed');
+});
 
 test('npm start prints them with what to do', async () => {
   const [list = ''] = await start.waitForOutput(

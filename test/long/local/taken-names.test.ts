@@ -12,7 +12,7 @@ const fields = [
 const describeLoss = (type: string) =>
   new RegExp(`takes a name that clients use for something else \\(${type}\\).*singular: `);
 
-test('a save and a plan refuse a space that takes the name of a served type, and a start warns of it', async () => {
+test('a save, a plan and a start refuse a space that takes the name of a served type', async () => {
   const place = await Place.create();
   onTestFinished(() => place.leave());
   const addSpace = (name: string, keys = {}) =>
@@ -52,7 +52,6 @@ test('a save and a plan refuse a space that takes the name of a served type, and
   await first.exit();
   await addSpace('book_connections');
   const second = place.start();
-  await second.waitForOutput(/Ctrl-C stops everything/);
+  expect(await second.exit()).toBe(1);
   expect(second.output).toMatch(describeLoss('BookConnection'));
-  expect(await place.query('{ books { __typename } }')).toEqual({ books: { __typename: 'BookConnection_' } });
 });

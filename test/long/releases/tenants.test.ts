@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
-import { useProject } from './project.js';
+import { patience, useProject } from './project.js';
 
 /* Releases that touch what keeps tenants apart. */
 
@@ -17,7 +17,7 @@ const withRows = (...orgs: string[]) => ({
 const lowercased = declareOwned({ lowercase: true });
 const room = { references: 'rooms', same: ['hotel'], immutable: true };
 
-const { cluster, lua, plan, save } = useProject(
+const { cluster, command, lua, plan, save } = useProject(
   {
     notes: withRows('xK3', 'Xk3', 'aB'),
     bills: withRows('Ab'),
@@ -30,6 +30,11 @@ const { cluster, lua, plan, save } = useProject(
 
 test.each([
   { where: 'in one space', changed: { notes: lowercased }, values: '"xK3" and "Xk3"' },
+  {
+    where: 'beside a collation',
+    changed: { notes: declareOwned({ lowercase: true, collation: 'unicode_ci' }) },
+    values: '"xK3" and "Xk3"',
+  },
   { where: 'in two spaces', changed: { bills: lowercased }, values: '"Ab" and "aB"' },
 ])('lowercase is refused for tenants that differ only in case, $where', async ({ changed, values }) => {
   expect(await plan(changed)).toEqual({
@@ -55,14 +60,16 @@ test('renamed fields keep their constraints', async () => {
 });
 
 test.each([{}, { collation: 'unicode_ci' }])(
-  'a node that reads the file without a plan merges no tenants, with %j',
+  'a leader that gets the declaration without a plan merges no tenants, with %j',
   async (keys) => {
-    const countReports = async () => (await cluster().readLogs(1_000)).split('lowercase would merge').length;
-    const before = await countReports();
-    await cluster().kill('instance001');
+    const isRefused = async () => (await command('check')).output.includes('lowercase would merge');
     await save({ notes: declareOwned({ lowercase: true, ...keys }) });
-    await cluster().restart('instance001');
-    await waitFor('the leader refuses', async () => (await countReports()) > before);
+    await cluster().storeDeclaration();
+    await waitFor('the leader refuses', isRefused, patience);
     expect(await lua('return box.space.notes:get(1)[2]')).toBe('xK3');
+
+    await save({});
+    await cluster().storeDeclaration();
+    await waitFor('the leader has the former declaration', async () => !(await isRefused()), patience);
   },
 );

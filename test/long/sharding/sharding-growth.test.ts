@@ -78,7 +78,7 @@ async function addRowOn(shard: string): Promise<string> {
 }
 
 step('the nodes restart with sharding', async () => {
-  await cluster().reconfigure(withBlocks(sharding));
+  await cluster().reconfigure(withBlocks({ ...sharding, roles_cfg: {} }));
   const leader = await cluster().waitForLeader();
   const followers = cluster().names.filter((name) => name !== leader);
   for (const name of [...followers, leader]) {
@@ -100,6 +100,11 @@ step('the gateways restart', async () => {
     clients.url = gateway.url;
     await clients.waitForProgress();
   }
+});
+
+step('the sharding key is released', async () => {
+  await cluster().reconfigure(withBlocks(sharding));
+  await release();
 });
 
 step('half of the buckets move, and the leaders of sender and receiver are killed', async () => {

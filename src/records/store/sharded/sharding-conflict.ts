@@ -10,7 +10,7 @@ import { isShardedById, type Space, type SpaceField } from '../../model/space.js
  */
 
 export const sameConfigAdvice =
-  'use the same config.yaml for nodes and gateway, and restart the nodes before the gateways';
+  'give nodes and gateways the same `sharding`, restart the nodes before the gateways, and release each sharding_key';
 
 const noKey = 'no sharding_key';
 

@@ -40,7 +40,7 @@ function conditional_keys.compile_condition(space, key)
 end
 
 -- Returns the forms in which a part of an index can store the one value that `test` allows: the value itself, null, or both.
----@param test FixingTest
+---@param test {eq: any}|{is_null: true}
 local function list_stored_values(space, field, test, part)
     local compiled = conditions.compile(space, field, test)
     local found = {}

@@ -97,7 +97,7 @@ end
 -- Returns entries for the stored declarations, and true if one of them differs in access from that of this node.
 ---@return RetiredEntry[], boolean
 local function judge_stored()
-    local own = stored.find_entry(active.hash)
+    local own = assert(stored.find_entry(active.hash))
     local judged = {}
     local has_changed_access = false
     for _, entry in ipairs(stored.list()) do
