@@ -1,11 +1,10 @@
-import { claimFirstOccurrence } from '../../base/first-occurrence.js';
 import { BadInputError } from '../../base/errors.js';
 import { resolveConnection } from '../../records/api/connection.js';
 import { createPageRequest, parseListArguments } from '../../records/api/page.js';
 import { wholeConnection } from '../../records/api/selections.js';
 import { findRank, getRankedField } from '../../records/model/derived.js';
 import { toPresentName } from '../../records/model/former-names.js';
-import { hasHidingRule, isDerived, listReadableFields, type Space } from '../../records/model/space.js';
+import { isDerived, listReadableFields, type Space } from '../../records/model/space.js';
 import { computeFilterArgumentCost } from '../../records/query/filter-cost.js';
 import type { Input } from '../../records/query/inputs.js';
 import {
@@ -19,12 +18,13 @@ import { leaderMode } from '../../records/query/read-mode.js';
 import { createRowRead, readCosts } from '../../records/query/read.js';
 import { maxSequenceSteps } from '../../records/query/write.js';
 import type { CustomCallContext } from '../call.js';
-import { listFilterShapes, type DatabaseUser } from '../declaration.js';
+import type { DatabaseUser } from '../declaration.js';
 import { fromPlainRow } from '../values.js';
 import { parseDerivedOption, projectWithDerived } from './derived-values.js';
 import { readGroups, type GroupsOptions } from './groups.js';
 import type { InputPaths } from './input-paths.js';
 import { assertKnownKeys, parsePassedFilter, parsePassedId } from './inputs.js';
+import { warnOfPartialCount } from './partial-counts.js';
 import { withPresentProperties } from './plain-rows.js';
 import { createReadLimitError } from './read-budget.js';
 
@@ -103,8 +103,8 @@ export function createReadMethods(
       const store = chooseStore(context, options);
       const cost = readCosts.count + computeFilterArgumentCost(givenFilter, space, spaces);
       return runRead(cost, () => {
-        warnOfPartialCount(operation, space);
         const filter = parsePassedFilter(space, givenFilter, spaces);
+        warnOfPartialCount(operation, { space, store: context.store, getFilter: () => filter });
         return store.read({ kind: 'count', space, filter, mode: leaderMode });
       });
     },
@@ -112,7 +112,8 @@ export function createReadMethods(
     groups: (options: GroupsOptions & ReadOptions = {}) => {
       const cost = readCosts.groups + computeFilterArgumentCost(options.filter, space, spaces);
       return runRead(cost, () => {
-        warnOfPartialCount(operation, space);
+        const getFilter = () => parsePassedFilter(space, options.filter ?? {}, spaces);
+        warnOfPartialCount(operation, { space, store: context.store, getFilter });
         return readGroups(space, options, { spaces, store: chooseStore(context, options) });
       });
     },
@@ -124,24 +125,6 @@ function chooseStore({ store }: DatabaseContext, { isolation }: ReadOptions): Da
   if (isolation === 'none') return store.withoutIsolation();
   throw new TypeError(
     "The isolation of a read can only be 'none': leave it out for the isolation of the code",
-  );
-}
-
-/**
- * Warns once if an operation counts a space with a row-level read rule, and does not declare the option `rows`. The count
- * then covers only the rows that the caller may read, so a check such as "at most 10 bookings" misses the bookings of
- * other users. A developer who tests without a token sees all rows, and would not notice.
- */
-function warnOfPartialCount(operation: DatabaseUser, space: Space): void {
-  if (operation.rows !== undefined) return;
-  // A client's filter must select only from the rows that the client sees.
-  if (listFilterShapes(Object.values(operation.args)).some((filter) => filter.space === space)) return;
-  if (!hasHidingRule(space)) return;
-  // Each request to a route has its own `operation`.
-  if (!claimFirstOccurrence(operation.run, `partial count ${operation.name}`)) return;
-
-  process.emitWarning(
-    `${operation.place}: ${operation.name} counts only the ${space.name} that its caller may read. Declare rows: 'all' to count all of them, or rows: 'visible' to keep that`,
   );
 }
 

@@ -44,6 +44,10 @@ const count = (_args, db) => db.projects.count();
 export const ownCount = query({ returns: t.int, permission: [] }, count);
 export const visibleCount = query({ returns: t.int, permission: [], rows: 'visible' }, count);
 export const allCount = query({ returns: t.int, permission: [], rows: 'all' }, count);
+export const twoCounts = query({ returns: t.int, permission: [] }, async (_args, db) =>
+  (await db.projects.count()) + (await db.articles.count()));
+export const completeCounts = query({ returns: t.int, permission: [] }, async (_args, db, { claims }) =>
+  (await db.projects.count({ tenantId: { eq: claims.tenant } })) + (await db.articles.count({ isPublic: { eq: true } })));
 export const tenant = query({ returns: t.json, permission: [] }, (_args, _db, { claims }) => claims.tenant);
 const move = (rows) => mutation(
   { args: { id: t.id, to: t.string }, returns: t.row('projects'), writes: ['projects'], permission: [], ...rows },
@@ -140,6 +144,16 @@ test('no rule applies where no token is needed', async () => {
     project: { id: '2' },
     articles: { totalCount: 3 },
   });
+});
+
+test('the warning of a partial count names each space, unless the filter repeats the rule', async () => {
+  const bolt = await gateway.as({ tenant: 'bolt' });
+  using warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  expect(await bolt.codesOf('{ twoCounts completeCounts }')).toEqual([]);
+  expect(warn.mock.calls).toEqual([
+    [expect.stringContaining('twoCounts counts only the projects')],
+    [expect.stringContaining('twoCounts counts only the articles')],
+  ]);
 });
 
 test("own operations have the rules and the claims of their caller, unless they declare rows: 'all'", async () => {
