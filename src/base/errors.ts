@@ -90,7 +90,7 @@ export interface InputError {
   readonly code: keyof typeof inputErrorCodes;
   /** For people: completes a sentence that begins with the label of the field. */
   readonly reason: string;
-  /** The name of the violated constraint, such as `ends_after_start` or `email.pattern`. Only with the code VIOLATED. */
+  /** The name of the violated constraint, such as `ends_after_start` or `email.pattern`. Only with the code VIOLATED, and for an overlap. */
   readonly constraint?: string;
 }
 

@@ -227,6 +227,8 @@ function toEquivalentWrite({ space, current, wanted }: Reversal): WriteStep {
 /** Tells the operator why a row stays as it is. A code can begin with the name of the row type, as in `EMPLOYEE_EXISTS`. */
 export function explainRejection({ code, field, message, referrer, constraint }: UndoRejection): string {
   const fieldNames = field.join(' and ');
+  if (code.endsWith('_EXISTS') && constraint !== undefined)
+    return 'its former range overlaps that of another row';
   if (constraint !== undefined) return `its former values would violate the constraint ${constraint}`;
   if (code.endsWith('CHANGED')) return 'it has just been changed';
   if (code.endsWith('EXPIRED')) return `its change has just left the log; ${backupAdvice}`;

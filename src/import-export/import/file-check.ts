@@ -85,6 +85,18 @@ export function checkAndIndexRow(plan: ImportPlan, row: FileRow): readonly FileP
     if (firstLine !== row.line)
       problems.push(plan.createProblem(row, index.key, `is also in line ${firstLine}, and must be unique`));
   }
+  for (const index of plan.rangeIndexes) {
+    if (!plan.certainlyMatches(row, index.key)) continue;
+    const earlierLine = index.add(plan.listValuesOrFallbacks(row), row.line);
+    if (earlierLine !== null)
+      problems.push(
+        plan.createProblem(
+          row,
+          [index.range.start],
+          `starts a range that overlaps that of line ${earlierLine}`,
+        ),
+      );
+  }
 
   // A reference that closes a cycle is "deferred": an update sets it at the end of the import. So its field must be changeable.
   for (const field of plan.listDeferredReferences(row)) {

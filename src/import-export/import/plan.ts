@@ -1,4 +1,5 @@
-import { matchesCondition } from '../../records/model/conditional-keys.js';
+import { listKeysWithoutRange, matchesCondition } from '../../records/model/conditional-keys.js';
+import { createRangeIndexes, type RangeIndex } from '../../records/model/range-index.js';
 import { findOwnConstraint } from '../../records/model/constraints.js';
 import type { Id } from '../../records/model/ids.js';
 import { fillInitialValues, getConstantDefault } from '../../records/model/initial-values.js';
@@ -50,6 +51,8 @@ export class ImportPlan {
   readonly uniqueIndexes: readonly KeyIndex[];
   /** An index for each unique key with a condition. Each index has only the rows that match that condition. */
   readonly conditionalIndexes: ReadonlyMap<ConditionalKey, KeyIndex>;
+  /** An index of line numbers for each key with `without_overlaps`. */
+  readonly rangeIndexes: readonly RangeIndex<number>[];
   /** The fields that the file must give for a new row. */
   readonly requiredFields: readonly SpaceField[];
   /** The fields that refer to rows of the same space, and so possibly to other rows of the file. */
@@ -78,7 +81,10 @@ export class ImportPlan {
     this.idIndex = new KeyIndex(space.key);
     const secondaryIndexes = listSecondaryKeys(space, upsertKey).map((key) => new KeyIndex(key));
     this.uniqueIndexes = [this.idIndex, ...secondaryIndexes];
-    this.conditionalIndexes = new Map(space.conditionalKeys.map((key) => [key, new KeyIndex(key.fields)]));
+    this.conditionalIndexes = new Map(
+      listKeysWithoutRange(space).map((key) => [key, new KeyIndex(key.fields)]),
+    );
+    this.rangeIndexes = createRangeIndexes(space);
 
     // The import can use the former name of a renamed space, but references have the current name.
     const currentSpaceName = space.renamedTo ?? space.name;
@@ -132,8 +138,11 @@ export class ImportPlan {
     };
     // An invalid cell has no value, which is not the same as null.
     if (row.problems.length > 0 || key.comparedFields.some(isUnknown)) return false;
-    const values = this.space.fields.map((field) => this.getValueOrFallback(row, field));
-    return matchesCondition(key, values);
+    return matchesCondition(key, this.listValuesOrFallbacks(row));
+  }
+
+  listValuesOrFallbacks(row: FileRow): readonly StoredValue[] {
+    return this.space.fields.map((field) => this.getValueOrFallback(row, field));
   }
 
   hasId(row: FileRow): boolean {

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { listKeysWithoutRange } from '../../records/model/conditional-keys.js';
 import type { Row } from '../../records/model/row.js';
 import type { NonEmptyFields, SpaceField } from '../../records/model/space.js';
 import { listRelationFilters } from '../../records/query/filter.js';
@@ -132,6 +133,13 @@ function explainRefusal(plan: ImportPlan, refusal: RowRefusal): FileProblem {
   if (refusal.code === 'NOT_FOUND' && field?.references != null)
     return explainMissingRow(plan, row, field, field.references);
 
+  if (refusal.code === 'EXISTS' && refusal.constraint !== undefined) {
+    const advice = plan.isAlwaysAdded(row)
+      ? ''
+      : '. If this file frees the range, import the rows that free it first';
+    return plan.createProblem(row, refusal.fields, refusal.reason + advice);
+  }
+
   const takenKey = findTakenKey(plan, refusal);
   if (mayBeFreedByFile(plan, refusal)) {
     const advice = 'If this file frees the value, import the rows that free it first';
@@ -153,7 +161,7 @@ function explainRefusal(plan: ImportPlan, refusal: RowRefusal): FileProblem {
 function mayBeFreedByFile(plan: ImportPlan, { code, fields, row }: RowRefusal): boolean {
   if (code !== 'EXISTS' || plan.isAlwaysAdded(row)) return false;
   const names = new Set(fields.map(({ name }) => name));
-  return plan.space.conditionalKeys.some((key) => key.fields.some(({ name }) => names.has(name)));
+  return listKeysWithoutRange(plan.space).some((key) => key.fields.some(({ name }) => names.has(name)));
 }
 
 function explainMissingRow(plan: ImportPlan, row: FileRow, field: SpaceField, target: string): FileProblem {

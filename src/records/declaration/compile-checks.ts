@@ -69,21 +69,39 @@ function findFixingTest(check: Check, field: SpaceField): object | undefined {
   return check.operator === 'eq' && field.collation === null ? { eq: value } : undefined;
 }
 
+const hasFewValues = ({ type, values }: SpaceField): boolean => type === 'boolean' || values !== null;
+
 /**
- * Returns a key with the columns of its index: the fields of the key, then those that the condition fixes to one value, then the other
- * fields of the condition. Stored indexes are named after their columns, so this order cannot change.
+ * Returns the columns of the index of a key: the fields that must be equal, then those that the condition fixes to one value, then the
+ * other fields of the condition. Stored indexes are named after their columns, so this order cannot change.
+ *
+ * A range follows the other fields if these have few values, and a node then searches once for each matching value. Otherwise the range
+ * precedes them, and a search skips the rows that do not match.
  */
-export function compileConditionalKey({ fields, where }: ConditionalKey) {
-  const testedFields = listCheckedFields(where)
+function listColumns({ fields, range, where }: ConditionalKey) {
+  const checkedFields = listCheckedFields(where);
+  const testedFields = checkedFields
     .filter(({ index }) => fields.every((field) => field.index !== index))
     .toSorted((a, b) => a.index - b.index);
-  const fixingTests = new Map(testedFields.map((field) => [field, findFixingTest(where, field)]));
-  const fixedFields = testedFields.filter((field) => fixingTests.get(field) !== undefined);
-  const columns = [
-    ...fields,
-    ...fixedFields,
-    ...testedFields.filter((field) => !fixedFields.includes(field)),
-  ];
+  const fixedFields = testedFields.filter((field) => findFixingTest(where, field) !== undefined);
+  const otherFields = testedFields.filter((field) => !fixedFields.includes(field));
+  if (range === null) return { fixedFields, columns: [...fields, ...fixedFields, ...otherFields] };
+
+  const bounds = [range.start, range.end];
+  const testsBounds = bounds.some((bound) => checkedFields.includes(bound));
+  const isRangeLast = !testsBounds && otherFields.every(hasFewValues);
+  const lastColumns = isRangeLast ? [...otherFields, ...bounds] : [...bounds, ...otherFields];
+  return { fixedFields, columns: [...range.equalFields, ...fixedFields, ...lastColumns] };
+}
+
+/** Returns a key with the columns of its index. */
+export function compileConditionalKey(key: ConditionalKey) {
+  const { fields, range, where } = key;
+  const { fixedFields, columns } = listColumns(key);
+  const compiledRange = range && {
+    name: `${range.start.name}.without_overlaps`,
+    start_column: columns.indexOf(range.start) + 1,
+  };
 
   const condition = compileCheck(where);
   const comparedValues = columns.map((field) => [
@@ -98,9 +116,15 @@ export function compileConditionalKey({ fields, where }: ConditionalKey) {
     fields,
     columns,
     column_names: columns.map(({ name }) => name),
-    fixing_tests: fixedFields.map((field) => fixingTests.get(field)),
+    fixing_tests: fixedFields.map((field) => findFixingTest(where, field)),
     where: condition,
+    ...(compiledRange !== null && { range: compiledRange }),
     // Changes with everything that decides which stored rows violate the key.
-    signature: digestValue([fields.length, comparedValues, condition]),
+    signature: digestValue([
+      fields.length,
+      comparedValues,
+      condition,
+      ...(compiledRange === null ? [] : [compiledRange]),
+    ]),
   };
 }

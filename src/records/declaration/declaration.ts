@@ -10,7 +10,7 @@ import {
 import { singularizeNaively, hasDoubtfulSingular } from '../model/plurals.js';
 import type { Space } from '../model/space.js';
 import { findPatternDoubt } from '../values/patterns.js';
-import { parseConditionalKeys } from './declared-conditional-keys.js';
+import { listRangeChecks, parseConditionalKeys } from './declared-conditional-keys.js';
 import { parseConstraints } from './declared-constraints.js';
 import { addDerivedFields, addImplicitFields } from './declared-derived.js';
 import { asDeclaredList, isNonEmptyMap, type DeclaredMap, type ReportProblem } from './declared-entries.js';
@@ -74,7 +74,8 @@ export function* parseDeclarationInSlices(declaration: unknown): SlicedWork<Pars
     // A former space has the same constraints as its renamed space, whose problems are reported.
     const reportOnce = space.renamedTo === null ? reportIfComplete : () => {};
     const constraints = parseConstraints({ space, spaces: withDerived, declaration, report: reportOnce });
-    return { ...space, constraints, conditionalKeys: parseConditionalKeys(space, declaration, reportOnce) };
+    const conditionalKeys = parseConditionalKeys(space, declaration, reportOnce);
+    return { ...space, constraints: [...constraints, ...listRangeChecks(conditionalKeys)], conditionalKeys };
   });
   const { spaces: withRules, warnings: ruleWarnings } = addParsedRules(withConstraints, declaration);
   yield;

@@ -64,7 +64,7 @@ function findKeyPartProblem(field: SpaceField): string | null {
 
 /** Returns why the shards cannot enforce a unique key, or null. A null `shardingKey` means not sharded. */
 export function findShardedKeyProblem(
-  uniqueKey: NonEmptyFields,
+  uniqueKey: readonly SpaceField[],
   shardingKey: NonEmptyFields | null,
 ): string | null {
   if (shardingKey === null || shardingKey.every((field) => uniqueKey.includes(field))) return null;

@@ -56,7 +56,7 @@ interface SpaceContext {
   readonly report: ReportProblem;
 }
 
-const hasFields = (fields: readonly SpaceField[]): fields is NonEmptyFields => fields.length > 0;
+export const hasFields = (fields: readonly SpaceField[]): fields is NonEmptyFields => fields.length > 0;
 
 /** Returns the fields at these declared positions, skipping the positions of invalid fields. */
 const pickFields = (positions: readonly number[], fields: readonly SpaceField[]): readonly SpaceField[] =>

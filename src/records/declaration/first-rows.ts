@@ -1,4 +1,5 @@
-import { createConditionalKeyBuilder } from '../model/conditional-keys.js';
+import { createConditionalKeyBuilder, listKeysWithoutRange } from '../model/conditional-keys.js';
+import { createRangeIndexes } from '../model/range-index.js';
 import { listSpaceUniqueKeys, type NonEmptyFields, type Space } from '../model/space.js';
 import { findTreeViolations, treeViolation } from '../model/tree.js';
 import { createRowKeyBuilder } from '../model/values.js';
@@ -6,7 +7,7 @@ import type { StoredValue } from '../values/stored-value.js';
 import type { ReportProblem } from './declared-entries.js';
 
 /*
- * The first rows of a space are its seed data: `rows` in config.yaml. This file checks them for duplicates and cycles.
+ * The first rows of a space are its seed data: `rows` in config.yaml. This file checks them for duplicates, overlaps and cycles.
  */
 
 type RowValues = readonly StoredValue[];
@@ -17,7 +18,18 @@ export type FirstRows = readonly (RowValues | null)[];
 export function checkFirstRows(space: Space, rows: FirstRows, report: ReportProblem): void {
   const rowsWithIds = fillGeneratedIds(space, rows);
   checkDuplicates(space, rowsWithIds, report);
+  checkOverlaps(space, rowsWithIds, report);
   checkTree(space, rowsWithIds, report);
+}
+
+function checkOverlaps(space: Space, rows: FirstRows, report: ReportProblem): void {
+  for (const index of createRangeIndexes<number>(space)) {
+    for (const [rowIndex, row] of rows.entries()) {
+      const earlierIndex = row === null ? null : index.add(row, rowIndex);
+      const path = `spaces.${space.name}.rows[${rowIndex}][${index.range.start.index}]`;
+      if (earlierIndex !== null) report(path, `starts a range that overlaps that of rows[${earlierIndex}]`);
+    }
+  }
 }
 
 function checkTree(space: Space, rows: FirstRows, report: ReportProblem): void {
@@ -37,7 +49,7 @@ function checkTree(space: Space, rows: FirstRows, report: ReportProblem): void {
 function checkDuplicates(space: Space, rows: FirstRows, report: ReportProblem): void {
   const uniqueKeys = [
     ...listSpaceUniqueKeys(space).map((fields) => [fields, createRowKeyBuilder(fields)] as const),
-    ...space.conditionalKeys.map((key) => [key.fields, createConditionalKeyBuilder(key)] as const),
+    ...listKeysWithoutRange(space).map((key) => [key.fields, createConditionalKeyBuilder(key)] as const),
   ].map(([fields, encodeKey]) => ({
     fields,
     encodeKey,

@@ -52,6 +52,16 @@ const conditionalKey = {
   required: ['fields', 'where'],
   additionalProperties: false,
 };
+const keyWithRange = {
+  type: 'object',
+  properties: {
+    fields: strings,
+    without_overlaps: { ...strings, minItems: 2, maxItems: 2 },
+    where: { type: 'object' },
+  },
+  required: ['without_overlaps'],
+  additionalProperties: false,
+};
 
 export const shapes = {
   name: { text: 'string', schema: { type: 'string' } },
@@ -82,8 +92,8 @@ export const shapes = {
     schema: { type: 'array', items: fieldNameList },
   },
   uniqueKeys: {
-    text: 'list of lists of field names, or of `{ fields, where }`',
-    schema: { type: 'array', items: { anyOf: [fieldNameList, conditionalKey] } },
+    text: 'list of lists of field names, or of `{ fields, where, without_overlaps }`',
+    schema: { type: 'array', items: { anyOf: [fieldNameList, conditionalKey, keyWithRange] } },
   },
   permissions: { text: 'list of permissions', schema: permissions },
   permissionsByRole: { text: 'map', schema: { type: ['object', 'null'], additionalProperties: permissions } },

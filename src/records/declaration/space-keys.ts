@@ -132,7 +132,7 @@ export const spaceKeys = {
     type: 'list',
     shape: shapes.uniqueKeys,
     description:
-      'Unique keys over several fields, such as `[[tenant, email]]`, or [with a condition](constraints.md#unique-keys-with-a-condition).',
+      'Unique keys over several fields, such as `[[tenant, email]]`, [with a condition](constraints.md#unique-keys-with-a-condition), or [with a range](constraints.md#ranges-without-overlaps).',
   },
   update: {
     type: 'any',

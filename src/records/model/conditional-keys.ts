@@ -21,6 +21,10 @@ export const listCompositeKeyFields = ({ unique, conditionalKeys }: Space): read
   ...conditionalKeys.map(({ comparedFields }) => comparedFields),
 ];
 
+/** Returns the keys with a condition that compare values, and no ranges. */
+export const listKeysWithoutRange = ({ conditionalKeys }: Space): readonly ConditionalKey[] =>
+  conditionalKeys.filter(({ range }) => range === null);
+
 const readValue = (row: RowValues, field: SpaceField): StoredValue =>
   normalizeFieldValue(row[field.index] ?? field.default, field);
 

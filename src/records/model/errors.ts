@@ -26,7 +26,7 @@ type Conflict = {
   /** The path of the input that caused the conflict, such as `input.employees[3].id`. */
   readonly field: string;
   readonly id: string | null;
-  /** For CONSTRAINT_VIOLATED: the name of the constraint. */
+  /** For CONSTRAINT_VIOLATED and for an overlap: the name of the constraint. */
   readonly constraint?: string | undefined;
   /** For …_FORBIDDEN: the paths of the row's inputs whose own rules can have refused it. Absent if there are none. */
   readonly guardedFields?: readonly string[];
@@ -50,7 +50,8 @@ export class RecordError extends StoreError<Conflict> {
 export const recordErrorKinds = {
   _EXISTS: {
     message: 'exists already',
-    cause: 'Another row has this id, or this value in a unique field or key.',
+    cause:
+      'Another row has this id, this value in a unique field or key, or an [overlapping range](constraints.md#ranges-without-overlaps).',
   },
   _NOT_FOUND: {
     message: 'does not exist',

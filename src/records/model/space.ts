@@ -242,9 +242,23 @@ export type Check =
       readonly operand: { readonly field: SpaceField } | { readonly values: readonly StoredValue[] };
     };
 
-/** No two rows for which `where` is true have the same values in `fields`. Such a key identifies no row, as for an upsert. */
+/** The part of a unique key that `without_overlaps` declares. The end is exclusive, and a null bound is open. */
+export interface KeyRange {
+  readonly start: SpaceField;
+  readonly end: SpaceField;
+  /** Only the ranges of rows with the same values in these fields are compared. */
+  readonly equalFields: readonly SpaceField[];
+}
+
+/**
+ * No two rows for which `where` is true have the same values in `fields`, or with a `range`, overlapping ranges. Such a key identifies
+ * no row, as for an upsert.
+ */
 export interface ConditionalKey {
+  /** With a range: its `equalFields`, its start and its end. */
   readonly fields: NonEmptyFields;
+  readonly range: KeyRange | null;
+  /** An empty `and` if a key with a range has no condition. */
   readonly where: Check;
   /** `fields`, followed by the other fields that `where` reads. The rejection of a duplicate reveals something about each. */
   readonly comparedFields: NonEmptyFields;

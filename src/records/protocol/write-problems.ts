@@ -31,7 +31,10 @@ export const writeProblemSchema = z.object({
   /** The field names of a reference or a unique key. A node sends no name, one name or a list. */
   field: z.preprocess((names) => [names ?? []].flat(), z.array(z.string())),
   id: z.unknown().optional(),
-  /** For CONSTRAINT_VIOLATED: the name of the constraint. For …_IN_USE: a constraint of `space` that keeps a reference from being cleared. */
+  /**
+   * For CONSTRAINT_VIOLATED: the name of the constraint. For …_IN_USE: a constraint of `space` that keeps a reference from being cleared.
+   * For …_EXISTS: set if two ranges overlap. `field` then ends with the start and the end.
+   */
   constraint: z.string().optional(),
   /** For INVALID_WRITE: the error text with which the database has refused the row. */
   message: z.string().nullish().catch(null),
@@ -133,10 +136,50 @@ const conflicts = [
 const listGraphqlFieldNames = ({ field }: WriteProblem): readonly string[] =>
   field.map((name) => avoidTakenNames(camelCase(name), ['id']));
 
+/** Returns the names in GraphQL of the key that an overlap violates, or null for any other problem. */
+function parseOverlap(problem: WriteProblem) {
+  const { code, constraint } = problem;
+  const names = listGraphqlFieldNames(problem);
+  const [start, end] = names.slice(-2);
+  if (!code.endsWith('_EXISTS') || constraint === undefined || start === undefined || end === undefined)
+    return null;
+  const equalNames = names.slice(0, -2);
+  return {
+    constraint,
+    start,
+    end,
+    scope: equalNames.length === 0 ? '' : ` for the same ${equalNames.join(' and ')}`,
+  };
+}
+
+/** Returns the path of an input that has caused an overlap: a bound if the step gives one, or else another field of the key. */
+function findOverlapPath(problem: WriteProblem, write: RejectedWrite, bounds: readonly string[]): string {
+  const stepIndex = problem.place ?? 0;
+  const step = write.steps[stepIndex];
+  if (step === undefined || step.kind === 'remove')
+    return formatInputPath(write, stepIndex, step ? 'id' : null);
+
+  // A part of the id only finds the row, as in an upsert.
+  const isInId = (name: string) => step.space.key.some(({ graphqlName }) => graphqlName === name);
+  const otherNames = listInputNames(problem, step).toSorted((a, b) => Number(isInId(a)) - Number(isInId(b)));
+  const [name = null] = putGivenFirst([...bounds, ...otherNames], problem, step);
+  const field = step.space.fields.find(({ graphqlName }) => graphqlName === name);
+  return field === undefined
+    ? formatInputPath(write, stepIndex, name)
+    : formatGivenPath(write, stepIndex, field);
+}
+
 /** Converts a problem to an error that points at the part of the input which has caused it. */
 export function problemToInputError(problem: WriteProblem, write: RejectedWrite): InputError {
   const stepIndex = problem.place ?? 0;
   const formatPath = (field: string | null) => formatInputPath(write, stepIndex, field);
+
+  const overlap = parseOverlap(problem);
+  if (overlap !== null) {
+    const { constraint, start, end, scope } = overlap;
+    const field = findOverlapPath(problem, write, [start, end]);
+    return { field, code: 'EXISTS', reason: `would make two ranges overlap${scope}`, constraint };
+  }
 
   const conflict = conflicts.find(({ code }) => problem.code.endsWith(code));
   if (conflict === undefined)
@@ -227,6 +270,14 @@ export function problemToRecordError(
   const article = isDuplicate ? 'Another' : 'The';
   const rowName = id === null ? `${article} ${typeName}` : `${typeName} ${id}`;
 
+  const { field } = problemToInputError(problem, write);
+  const overlap = parseOverlap(problem);
+  if (overlap !== null) {
+    const { constraint, start, end, scope } = overlap;
+    const message = `${rowName} overlaps the range from ${start} to ${end}${scope}: choose a free range`;
+    return new RecordError(message, { code, id, field, constraint, errors });
+  }
+
   const fieldNames = listGraphqlFieldNames(problem);
   const message =
     isDuplicate && fieldNames.length > 0 ? `has the same ${fieldNames.join(' and ')}` : standardMessage;
@@ -236,7 +287,6 @@ export function problemToRecordError(
     formatGivenPath(write, problem.place ?? 0, guarded),
   );
 
-  const { field } = problemToInputError(problem, write);
   return new RecordError(`${rowName} ${message}${details}`, {
     code,
     id,

@@ -138,7 +138,9 @@ function needs.for_writes(space, existing)
         end
     end
     for _, key in ipairs(space.conditional_keys) do
-        if not key.is_newer and indexes.find_for_conditional_key(existing, key) == nil then
+        if key.range ~= nil then
+            return ('without_overlaps is not for %s, because another program has created that space'):format(space.name)
+        elseif not key.is_newer and indexes.find_for_conditional_key(existing, key) == nil then
             return 'a unique key with a condition ' .. needs.index(space, key.columns)
         end
     end

@@ -6,7 +6,8 @@
 --   indexes, orders     for reads: catalog/indexes.lua, and the cache of read/orders.lua; `join_indexes` is that of read/relations.lua
 --   unique_keys         a list of {handle, fields, name}; for an index that is not declared, with its `definition`. A declared key
 --                       without an index has `pending` in place of `handle`: catalog/pending_constraints.lua. A key with a
---                       condition also has `conditional`, a ConditionalKey
+--                       condition also has `conditional`, a ConditionalKey, and with `without_overlaps` its `range_name`
+--   has_ranges          true if any of these keys has `without_overlaps`
 --   referrers           catalog/referrers.lua; `has_dependents` is true if any of them has `on_remove`
 --   pending_referrers   the references to this space that cannot be checked yet: catalog/pending_constraints.lua
 --   timed_fields        for values/stamps.lua; also those that the leader is still filling, so that no new row lacks them
@@ -26,6 +27,7 @@ local buckets = require('records.catalog.buckets')
 local collated_fields = require('records.catalog.collated_fields')
 local declared_space = require('records.declaration.declared_space')
 local formats = require('records.catalog.formats')
+local fun = require('fun')
 local indexes = require('records.catalog.indexes')
 local layout = require('records.catalog.layout')
 local needs = require('records.catalog.needs')
@@ -77,6 +79,7 @@ end
 local function conditional_key(space, existing, conditional)
     local key = unique_key(indexes.find_for_conditional_key(existing, conditional), conditional.fields)
     key.conditional = conditional
+    key.range_name = conditional.range and conditional.range.name
     if key.handle ~= nil then
         return key
     elseif space.is_existing or conditional.is_newer then
@@ -147,6 +150,7 @@ end
 
 local function with_indexes(space, existing)
     space.indexes, space.unique_keys = indexes.of(space, existing), unique_keys_of(space, existing)
+    space.has_ranges = fun.any(function(key) return key.range_name ~= nil end, space.unique_keys)
     space.key_definition = indexes.definition_of(existing.index[0])
     return space
 end

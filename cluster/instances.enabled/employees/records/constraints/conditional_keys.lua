@@ -10,23 +10,35 @@
 --   key      email        The search looks up the values of the written row.
 --   fixed    deleted_at   The condition allows only one value, which the search looks up. So it never reads the deleted rows.
 --   other    rank         The search tests one row for each distinct value: rows with equal columns all match, or none does.
+--
+-- A key with `without_overlaps` has further columns, by which constraints/ranges.lua searches each group of rows.
 local binary = require('records.values.binary')
 local checks = require('records.constraints.checks')
 local conditions = require('records.read.conditions')
+local field_values = require('records.constraints.field_values')
 local fun = require('fun')
 local indexes = require('records.catalog.indexes')
+local ranges = require('records.constraints.ranges')
 local validation = require('records.values.validation')
+local values = require('records.values.values')
 local yield_points = require('records.values.yield_points')
 
 local conditional_keys = {}
 
 ---@class KeySearch
+---@field key ConditionalKey
 ---@field handle table The index of Tarantool.
 ---@field equal string Its iterator type for equal keys.
 ---@field matches fun(row: table): boolean
 ---@field fixed_values table<integer, any[]> By the position of a fixed column in the index: the stored values that can match.
----@field by_prefix table The key_def of the key columns and the fixed columns.
----@field by_columns table The key_def of all columns.
+---@field by_prefix table? The key_def of the key columns and the fixed columns. Nil if there are none.
+---@field by_group table? The key_def of all three groups of columns. Nil if there are none.
+---@field has_other_columns boolean
+
+---@class WantedRow What a search looks for: a conflict with `row`.
+---@field row table
+---@field is_ignored fun(row: table): boolean True for a row that is no conflict, such as the written row itself.
+---@field tests_all_ranges boolean? True if the stored ranges can overlap.
 
 --- Returns the test whether a row matches the condition. Unlike in a check, "unknown" does not pass. Raises an error if it is invalid.
 ---@param key ConditionalKey
@@ -40,7 +52,7 @@ function conditional_keys.compile_condition(space, key)
 end
 
 -- Returns the forms in which a part of an index can store the one value that `test` allows: the value itself, null, or both.
----@param test FixingTest
+---@param test {eq: any}|{is_null: true}
 local function list_stored_values(space, field, test, part)
     local compiled = conditions.compile(space, field, test)
     local found = {}
@@ -58,21 +70,29 @@ local function list_stored_values(space, field, test, part)
     return found
 end
 
+local function define_first_columns(handle, count)
+    return count > 0 and indexes.definition_of(handle, count) or nil
+end
+
 ---@param key ConditionalKey
 ---@return KeySearch
 local function new_search(space, key, handle, matches)
     local fixed_values = {}
     for i, test in ipairs(key.fixing_tests) do
-        local position = #key.fields + i
+        local position = #key.equal_fields + i
         fixed_values[position] = list_stored_values(space, key.columns[position], test, handle.parts[position])
     end
+    local prefix_length = #key.equal_fields + #key.fixing_tests
+    local group_length = key.range and key.range.start_column - 1 or #key.columns
     return {
+        key = key,
         handle = handle,
         equal = indexes.equal_of(handle),
         matches = matches,
         fixed_values = fixed_values,
-        by_prefix = indexes.definition_of(handle, #key.fields + #key.fixing_tests),
-        by_columns = indexes.definition_of(handle, #key.columns),
+        by_prefix = define_first_columns(handle, prefix_length),
+        by_group = define_first_columns(handle, group_length),
+        has_other_columns = group_length > prefix_length,
     }
 end
 
@@ -102,18 +122,35 @@ local function select_first(search, index_key, iterator)
     return indexes.select(search.handle, index_key, {iterator = iterator, limit = 1})[1]
 end
 
+-- Searches the matching rows that have these values in all three groups of columns.
+---@param search KeySearch
+---@param wanted WantedRow
+local function search_group(search, group, wanted)
+    if search.key.range ~= nil then
+        return ranges.search_group(search, group, wanted)
+    end
+    for _, member in search.handle:pairs(group, {iterator = search.equal}) do
+        if not wanted.is_ignored(member) then
+            return member
+        end
+    end
+    return nil
+end
+
 -- Searches the rows that begin with `prefix`, which has values for the key columns and the fixed columns.
 ---@param search KeySearch
-local function search_other_columns(search, prefix, is_ignored)
+---@param wanted WantedRow
+local function search_other_columns(search, prefix, wanted)
+    if search.key.range ~= nil and not search.has_other_columns then
+        -- The condition can test columns after the start, so one row does not tell whether the others match.
+        return ranges.search_group(search, prefix, wanted)
+    end
     local row = select_first(search, prefix, 'GE')
-    while row ~= nil and search.by_prefix:compare_with_key(row, prefix) == 0 do
-        local group = search.by_columns:extract_key(row)
-        if search.matches(row) then
-            for _, member in search.handle:pairs(group, {iterator = search.equal}) do
-                if not is_ignored(member) then
-                    return member
-                end
-            end
+    while row ~= nil and (search.by_prefix == nil or search.by_prefix:compare_with_key(row, prefix) == 0) do
+        local group = search.by_group:extract_key(row)
+        local found = search.matches(row) and search_group(search, group, wanted)
+        if found then
+            return found
         end
         yield_points.pass()
         row = select_first(search, group, 'GT')
@@ -121,25 +158,47 @@ local function search_other_columns(search, prefix, is_ignored)
     return nil
 end
 
---- Returns a stored row that matches the condition and begins with these values in the index, or nil.
+-- Searches the rows that begin with these values in the index.
 ---@param search KeySearch
----@param values any[] The values of the key columns. Each level of the recursion appends the value of one fixed column.
----@param is_ignored fun(row: table): boolean True for a row that is no duplicate, such as the written row itself.
-function conditional_keys.find_row(search, values, is_ignored)
-    local prefix = binary.pack(values)
+---@param first_values any[] The values of the key columns. Each level of the recursion appends the value of one fixed column.
+---@param wanted WantedRow
+local function search_fixed_columns(search, first_values, wanted)
+    local prefix = binary.pack(first_values)
     if select_first(search, prefix, search.equal) == nil then
         return nil
     end
-    local next_values = search.fixed_values[#values + 1]
+    local next_values = search.fixed_values[#first_values + 1]
     if next_values == nil then
-        return search_other_columns(search, prefix, is_ignored)
+        return search_other_columns(search, prefix, wanted)
     end
     for _, value in ipairs(next_values) do
-        local longer = {unpack(values)}
-        longer[#values + 1] = value
-        local row = conditional_keys.find_row(search, longer, is_ignored)
+        local longer = {unpack(first_values)}
+        longer[#first_values + 1] = value
+        local row = search_fixed_columns(search, longer, wanted)
         if row ~= nil then
             return row
+        end
+    end
+    return nil
+end
+
+local function keep_as_list(index_key)
+    return index_key
+end
+
+--- Returns a stored row that the key does not allow beside the wanted row, or nil. The wanted row must match the condition.
+---@param search KeySearch
+---@param wanted WantedRow
+function conditional_keys.find_conflict(search, wanted)
+    local key = search.key
+    local has_null = #key.equal_fields > 0 and values.key_of(key.equal_fields, wanted.row) == nil
+    if has_null or (key.range ~= nil and ranges.is_empty(key, wanted.row)) then
+        return nil
+    end
+    for _, key_values in ipairs(field_values.list_index_keys(key.equal_fields, wanted.row, keep_as_list)) do
+        local other = search_fixed_columns(search, key_values, wanted)
+        if other ~= nil then
+            return other
         end
     end
     return nil

@@ -1,5 +1,6 @@
 -- Reads and compares the values that constraints test. A row is a stored tuple, or the list of the values of a new row.
 local msgpack = require('msgpack')
+local values = require('records.values.values')
 
 local field_values = {}
 
@@ -43,6 +44,25 @@ function field_values.has_any_changed(fields, row, previous)
         end
     end
     return false
+end
+
+--- Returns the keys under which an index can have the values of a row. Texts are looked up in each of their forms, all in the
+--- same one. `finish` makes a key of each list of values.
+function field_values.list_index_keys(fields, row, finish)
+    local forms, count, keys = {}, 1, {}
+    for i, field in ipairs(fields) do
+        local value = values.for_index(field, row[field.number])
+        forms[i] = field.type.forms and field.type.forms(value) or {value}
+        count = math.max(count, #forms[i])
+    end
+    for form = 1, count do
+        local key = table.new(#fields, 0)
+        for i = 1, #fields do
+            key[i] = forms[i][form] or forms[i][1]
+        end
+        keys[form] = finish(key)
+    end
+    return keys
 end
 
 return field_values

@@ -10,12 +10,14 @@ local values = require('records.values.values')
 
 local declared_space = {}
 
---- One entry of `unique` that has `where` (constraints/conditional_keys.lua).
+--- One entry of `unique` that has `where` or `without_overlaps` (constraints/conditional_keys.lua).
 ---@class ConditionalKey
 ---@field name string Its place in config.yaml, such as `unique[0]`.
 ---@field where CompiledCheck
----@field fields table[] The fields whose values must be unique.
----@field columns table[] `fields`, then the fields that the condition fixes to one value, then its other fields.
+---@field fields table[] `equal_fields`, followed by the start and the end of the range, if there is one.
+---@field equal_fields table[] The fields in which two conflicting rows have equal values.
+---@field columns table[] The fields of the index, which begin with `equal_fields`: src/records/declaration/compile-checks.ts.
+---@field range {name: string, start_column: integer}? For `without_overlaps`. The column of the end follows that of the start.
 ---@field column_names string[] The names by which `where` refers to the columns.
 ---@field fixing_tests ({eq: any}|{is_null: true})[] For each fixed column, the test by which the condition allows only one value.
 ---@field signature string Changes with everything in config.yaml that decides which stored rows violate the key.
@@ -85,6 +87,13 @@ function declared_space.copy_key(key, columns)
     local copy = table.copy(key)
     copy.columns = columns
     copy.fields = {unpack(columns, 1, #key.fields)}
+    copy.equal_fields = copy.fields
+    if key.range ~= nil then
+        local equal_count = #key.fields - 2
+        copy.equal_fields = {unpack(columns, 1, equal_count)}
+        copy.fields[equal_count + 1] = columns[key.range.start_column]
+        copy.fields[equal_count + 2] = columns[key.range.start_column + 1]
+    end
     return copy
 end
 

@@ -171,6 +171,11 @@ local function list_other_keys(space, other_space)
     return fun.filter(function(key) return not is_shared[key.signature] end, space and space.conditional_keys or {}):totable()
 end
 
+---@param key ConditionalKey
+local function name_key(key)
+    return ('the unique key %s %s'):format(indexes.names_of(key.fields, ', '), key.range and 'without overlaps' or 'with its condition')
+end
+
 -- operator/space_plan.lua plans the indexes of these keys, and operator/integrity_plan.lua tests the rows. A changed condition can need
 -- no other index.
 local function plan_conditional_keys(space, add_step)
@@ -179,11 +184,11 @@ local function plan_conditional_keys(space, add_step)
     local is_replaced = {}
     for _, key in ipairs(new_keys) do
         is_replaced[indexes.stored_names_of(key.fields, ' ')] = true
-        add_step(('enforce the unique key %s with its condition'):format(indexes.names_of(key.fields, ', ')))
+        add_step('enforce ' .. name_key(key))
     end
     for _, key in ipairs(list_other_keys(running, space)) do
         if not is_replaced[indexes.stored_names_of(key.fields, ' ')] then
-            add_step(('drop the unique key %s with its condition'):format(indexes.names_of(key.fields, ', ')))
+            add_step('drop ' .. name_key(key))
         end
     end
 end

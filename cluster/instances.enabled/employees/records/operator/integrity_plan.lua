@@ -16,6 +16,7 @@ local released_rows = require('records.schema.released_rows')
 local space_schema = require('records.schema.space_schema')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
+local stored_overlaps = require('records.schema.stored_overlaps')
 local values = require('records.values.values')
 
 local integrity_plan = {}
@@ -93,6 +94,16 @@ local function find_duplicates(test, key, index)
     return ('%s with %s in lower case'):format(duplicates, indexes.names_of(converted, ' and '))
 end
 
+-- Like find_duplicates(), for a key with `without_overlaps`.
+---@param test IntegrityTest
+---@param key ConditionalKey
+local function find_overlaps(test, key, index)
+    if index ~= nil and not released_rows.changes_any(test.running, key.columns) then
+        return stored_overlaps.find_by_index(test.space, key, index)
+    end
+    return stored_overlaps.find_by_scan(test.space, key)
+end
+
 -- Returns true if rows violate the key.
 ---@param test IntegrityTest
 local function test_plain_key(test, fields)
@@ -131,11 +142,16 @@ local function test_conditional_key(test, key)
     local is_added = not is_declared or released_rows.changes_any(test.running, key.columns)
     if not is_added and not test.tests_all then
         return
+    elseif key.range ~= nil and ownership.is_existing(test.space) then
+        local obstacle = 'without_overlaps is not for a space that another program has created'
+        return table.insert(test.findings.obstacles, format_problem(test.space, key.fields[1], obstacle))
     end
 
-    local duplicates = find_duplicates(test, key, indexes.find_for_conditional_key(box.space[test.space.name], key))
+    local find_violation = key.range and find_overlaps or find_duplicates
+    local duplicates = find_violation(test, key, indexes.find_for_conditional_key(box.space[test.space.name], key))
     if is_added then
-        add_constraint(test, key.fields[1], contradictions.describe_key(key.fields), duplicates)
+        local subject = key.range and stored_overlaps.describe_key(key) or contradictions.describe_key(key.fields)
+        add_constraint(test, key.fields[1], subject, duplicates)
     elseif duplicates ~= nil then
         warn(test, key.fields[1], ROWS_STAY:format(duplicates))
     end

@@ -269,6 +269,7 @@ local function check_result(item)
     if item.written ~= nil then
         return constraints.check_references(item.space, item.written, item.stored, item.known)
             or row_constraints.check(item.space, item.written, item.stored, item)
+            or constraints.check_stored_ranges(item.space, item.written, item.stored)
     end
 
     local was_removed = item.wanted == nil and item.stored ~= nil
@@ -341,7 +342,7 @@ local function try_transaction(items, author, request, placement)
         is_valid = false
     end
 
-    -- References are checked after all writes, so that restored rows can refer to each other.
+    -- References and ranges are checked after all writes, so that restored rows can refer to each other, and swap their ranges.
     for _, item in ipairs(items) do
         if item.rejection == nil then
             item.rejection = check_result(item)

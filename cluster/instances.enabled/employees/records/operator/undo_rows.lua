@@ -2,6 +2,7 @@
 -- its space in config.yaml. A field with `is_hidden` is stored, but not declared. `changes` is always {field number -> new value},
 -- where box.NULL clears a field.
 local buckets = require('records.catalog.buckets')
+local fun = require('fun')
 local msgpack = require('msgpack')
 local rejections = require('records.write.rejections')
 local spaces = require('records.catalog.spaces')
@@ -85,7 +86,8 @@ end
 function undo_rows.free_unique_values(space, stored, undone, interim)
     local interim_values = undo_rows.find_changes(space, stored, interim or stored)
     local changes = {}
-    for _, unique in ipairs(space.unique_keys) do
+    -- Ranges need not be freed: they are tested after all writes.
+    for _, unique in fun.filter(function(key) return key.range_name == nil end, space.unique_keys) do
         for _, column in ipairs(unique.conditional and unique.conditional.columns or {}) do
             if type(changes[column.number]) == 'nil' then
                 changes[column.number] = interim_values[column.number]

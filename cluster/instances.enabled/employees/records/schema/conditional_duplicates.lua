@@ -6,11 +6,25 @@ local conditional_keys = require('records.constraints.conditional_keys')
 local contradictions = require('records.schema.contradictions')
 local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
+local overlap_marks = require('records.constraints.overlap_marks')
 local ownership = require('records.catalog.ownership')
 local spaces = require('records.catalog.spaces')
+local stored_overlaps = require('records.schema.stored_overlaps')
 local verified_fields = require('records.schema.verified_fields')
 
 local conditional_duplicates = {}
+
+-- Returns a message, or nil. The mark tells the writes how to search.
+---@param key ConditionalKey
+local function check_ranges(space, key, index)
+    local message = stored_overlaps.find_by_index(space, key, index)
+    if message == nil then
+        overlap_marks.remove(space, key)
+    else
+        overlap_marks.add(space, key)
+    end
+    return message
+end
 
 -- Returns a message, or nil.
 ---@param key ConditionalKey
@@ -18,7 +32,12 @@ local function check_key(space, key, index)
     if verified_fields.has_key(space, key) then
         return nil
     end
-    local message = contradictions.in_unique(space, key.fields, index, conditional_keys.compile_condition(space, key))
+    local message
+    if key.range ~= nil then
+        message = check_ranges(space, key, index)
+    else
+        message = contradictions.in_unique(space, key.fields, index, conditional_keys.compile_condition(space, key))
+    end
     if message == nil then
         verified_fields.add_key(space, key)
     end
@@ -41,6 +60,7 @@ end
 --- Adds a problem to `found` for each key that stored rows violate. As for plain keys, the spaces of other programs are not read.
 ---@param declared table<string, BoundSpace>
 function conditional_duplicates.check_rows(declared, found)
+    overlap_marks.remove_undeclared(declared)
     for _, space in pairs(declared) do
         local is_stored = box.space[space.name] ~= nil and spaces.differences()[space.name] == nil
         if #space.conditional_keys > 0 and is_stored and not ownership.is_existing(space) then

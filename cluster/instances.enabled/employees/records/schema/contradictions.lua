@@ -180,7 +180,7 @@ end
 
 -- Returns a string that is the same for rows with equal values in a unique key, or nil if a value is null.
 -- Here and below, `matches(row)` is the condition of the key, if it has one.
-local function encode_key(fields, row, matches)
+function contradictions.encode_key(fields, row, matches)
     if matches ~= nil and not matches(row) then
         return nil
     end
@@ -250,7 +250,7 @@ end
 function contradictions.find_equal_rows(space, fields, matches)
     local read_released = released_rows.new_reader(space)
     local function encode_row(row)
-        return encode_key(fields, read_released(row), matches)
+        return contradictions.encode_key(fields, read_released(row), matches)
     end
     -- With room for the rows that arrive during the scan.
     local add_to_seen = digest_set.new(math.ceil(1.1 * box.space[space.name]:len()) + 1000)

@@ -16,6 +16,7 @@ local fun = require('fun')
 local indexes = require('records.catalog.indexes')
 local json = require('json')
 local lowercase = require('records.values.lowercase')
+local stored_overlaps = require('records.schema.stored_overlaps')
 
 local lowercase_alterations = {}
 
@@ -62,8 +63,13 @@ local function list_unique_keys(space, field)
 end
 
 -- Returns a message that names the first groups of rows which would violate a unique key after the conversion, or nil.
--- `matches` is the condition of the key, if it has one.
-local function find_collisions_in_key(space, fields, matches)
+---@param conditional ConditionalKey?
+local function find_collisions_in_key(space, fields, conditional)
+    if conditional ~= nil and conditional.range ~= nil then
+        local overlaps = stored_overlaps.find_by_scan(space, conditional)
+        return overlaps and 'in lower case, ' .. overlaps
+    end
+    local matches = conditional and conditional_keys.compile_condition(space, conditional)
     local groups, repetition_count = contradictions.find_equal_rows(space, fields, matches)
     if #groups == 0 then
         return nil
@@ -89,8 +95,7 @@ local function find_collisions(space, field, options)
         return nil
     end
     for _, key in ipairs(keys) do
-        local matches = key.conditional and conditional_keys.compile_condition(space, key.conditional)
-        local message = find_collisions_in_key(space, key.fields, matches)
+        local message = find_collisions_in_key(space, key.fields, key.conditional)
         if message ~= nil then
             return message
         end

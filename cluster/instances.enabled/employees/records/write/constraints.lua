@@ -8,6 +8,7 @@ local conditional_keys = require('records.constraints.conditional_keys')
 local field_values = require('records.constraints.field_values')
 local indexes = require('records.catalog.indexes')
 local needs = require('records.catalog.needs')
+local overlap_marks = require('records.constraints.overlap_marks')
 local pending_constraints = require('records.catalog.pending_constraints')
 local rejections = require('records.write.rejections')
 local row_constraints = require('records.write.row_constraints')
@@ -31,25 +32,6 @@ local function is_new(fields, row, previous)
     return key ~= nil and (previous == nil or values.key_of(fields, previous) ~= key)
 end
 
--- The keys under which an index can have the values of a row. Texts are looked up in each of their forms, all in the same one.
--- `finish` makes a key of each list of values.
-local function keys_of(fields, row, finish)
-    local forms, count, keys = {}, 1, {}
-    for i, field in ipairs(fields) do
-        local value = values.for_index(field, row[field.number])
-        forms[i] = field.type.forms and field.type.forms(value) or {value}
-        count = math.max(count, #forms[i])
-    end
-    for form = 1, count do
-        local key = table.new(#fields, 0)
-        for i = 1, #fields do
-            key[i] = forms[i][form] or forms[i][1]
-        end
-        keys[form] = finish(key)
-    end
-    return keys
-end
-
 -- Empty if the key has a null, which equals nothing, or is invalid, which the write reports.
 local function extracted_keys(definition, row)
     local is_valid, key = pcall(definition.extract_key, definition, binary.pack(row))
@@ -71,21 +53,18 @@ local function can_become_duplicate(fields, row, previous)
     return has_changed
 end
 
-local function keep_as_list(key)
-    return key
-end
-
--- Like find_duplicate(), for a key with a condition. An update can also violate that key by making the row match.
----@param is_removed (fun(row: table): boolean)? True for the rows that the transaction is about to remove.
-local function find_conditional_duplicate(space, unique, row, previous, is_removed)
-    if not field_values.has_any_changed(unique.conditional.columns, row, previous) then
+-- Like find_duplicate(), for a key with a condition or a range. An update can also violate that key by making the row match.
+---@param is_exempt (fun(row: table): boolean)? True for further rows to ignore, such as those that the transaction is about to remove.
+local function find_conditional_duplicate(space, unique, row, previous, is_exempt)
+    local key = unique.conditional
+    if not field_values.has_any_changed(key.columns, row, previous) then
         return nil
     end
     local compiled = conditional_keys.compile(space, unique)
     if not compiled.matches(row) then
         return nil
     elseif unique.pending ~= nil then
-        if can_become_duplicate(unique.fields, row, nil) then
+        if #key.equal_fields == 0 or can_become_duplicate(key.equal_fields, row, nil) then
             pending_constraints.refuse(unique.pending)
         end
         return nil
@@ -93,15 +72,10 @@ local function find_conditional_duplicate(space, unique, row, previous, is_remov
 
     local function is_ignored(other)
         local is_same_row = previous ~= nil and space.key_definition:compare(other, previous) == 0
-        return is_same_row or (is_removed ~= nil and is_removed(other))
+        return is_same_row or (is_exempt ~= nil and is_exempt(other))
     end
-    for _, key in ipairs(is_new(unique.fields, row, nil) and keys_of(unique.fields, row, keep_as_list) or NONE) do
-        local other = conditional_keys.find_row(compiled.search, key, is_ignored)
-        if other ~= nil then
-            return other
-        end
-    end
-    return nil
+    local tests_all_ranges = key.range ~= nil and overlap_marks.has(space, key)
+    return conditional_keys.find_conflict(compiled.search, {row = row, is_ignored = is_ignored, tests_all_ranges = tests_all_ranges})
 end
 
 -- Returns the first key with a condition that forbids `on_remove: set_null` to turn `previous` into `row`, or nil. A null can make a
@@ -129,7 +103,7 @@ function constraints.find_duplicate(space, unique, row, previous)
     end
     local handle = unique.handle
     local keys = unique.definition and extracted_keys(unique.definition, row)
-        or is_new(unique.fields, row, previous) and keys_of(unique.fields, row, binary.pack) or NONE
+        or is_new(unique.fields, row, previous) and field_values.list_index_keys(unique.fields, row, binary.pack) or NONE
     for _, key in ipairs(keys) do
         local first, second
         if handle.unique and #handle.parts == #key and not space.is_vinyl then
@@ -214,29 +188,59 @@ function constraints.refers_to_hidden_row(space, key_fields, row, previous, writ
     return false
 end
 
--- Returns one rejection for all duplicates, and for a value that an index cannot have; or nil. `write` is nil without rules.
-function constraints.check_indexes(space, row, previous, write)
+-- Returns the rejection of a row that conflicts with `other` in a key. Returns nil if check_references() must reject the row instead.
+local function reject_duplicate(space, unique, other, row, previous, write)
     local guard = write and write.guard
+    if guard and constraints.refers_to_hidden_row(space, unique.fields, row, previous, write) then
+        return nil
+    end
+    local duplicate = rejections.of_row(space, '_EXISTS', {field = unique.name, constraint = unique.range_name})
+    if guard == nil or guard:shows_other(space.name, other) then
+        duplicate.id = wire.id(space.key, other)
+    end
+    return duplicate
+end
+
+-- Returns one rejection for all duplicates, and for a value that an index cannot have; or nil. `write` is nil without rules.
+-- The keys with ranges are left to check_ranges().
+function constraints.check_indexes(space, row, previous, write)
     local obstacle = time_hints.obstacle(space, row)
     local rejection = obstacle and rejections.invalid(obstacle)
     for _, unique in ipairs(space.unique_keys) do
         -- A row that is rejected anyway need not wait for an index.
-        local is_needed = unique.pending == nil or rejection == nil
+        local is_needed = unique.range_name == nil and (unique.pending == nil or rejection == nil)
         local other = is_needed and constraints.find_duplicate(space, unique, row, previous) or nil
-        if other ~= nil and not (guard and constraints.refers_to_hidden_row(space, unique.fields, row, previous, write)) then
-            local duplicate = rejections.of_row(space, '_EXISTS', {field = unique.name})
-            if guard == nil or guard:shows_other(space.name, other) then
-                duplicate.id = wire.id(space.key, other)
-            end
-            rejection = rejections.join(rejection, duplicate)
+        if other ~= nil then
+            rejection = rejections.join(rejection, reject_duplicate(space, unique, other, row, previous, write))
         end
     end
     return rejection
 end
 
--- Makes both checks, and tests the declared constraints. `write` is the state of the row's write, with `known` and `guard`.
+-- Like check_indexes(), for the keys with `without_overlaps`.
+---@param is_ignored (fun(row: table): boolean)?
+local function check_ranges(space, row, previous, write, is_ignored)
+    local rejection
+    for _, unique in ipairs(space.unique_keys) do
+        local other = unique.range_name and find_conditional_duplicate(space, unique, row, previous, is_ignored)
+        if other ~= nil then
+            rejection = rejections.join(rejection, reject_duplicate(space, unique, other, row, previous, write))
+        end
+    end
+    return rejection
+end
+
+--- Tests the keys with `without_overlaps` for a row that the transaction has stored. Returns a rejection or nil.
+function constraints.check_stored_ranges(space, row, previous, write)
+    return check_ranges(space, row, previous, write, function(other) return space.key_definition:compare(other, row) == 0 end)
+end
+
+-- Makes all these checks, and tests the declared constraints. `write` is the state of the row's write, with `known` and `guard`.
 function constraints.check(space, row, previous, write)
     local duplicate = constraints.check_indexes(space, row, previous, write)
+    if space.has_ranges and write.deferred_rows == nil then
+        duplicate = rejections.join(duplicate, check_ranges(space, row, previous, write))
+    end
     local missing
     if row_constraints.can_change(space.reference_fields, previous, write) then
         missing = constraints.check_references(space, row, previous, write.known, write.guard)

@@ -102,7 +102,7 @@ end
 
 -- Returns the constraint or the unique key that forbids the change, or nil if the reference was cleared.
 ---@param change AffectedRow
-local function clear_reference(plan, change, removal)
+local function clear_reference(plan, change, removal, progress)
     local space, planned_row, field = change.space, change.row, change.field
     -- The row is read again, because another of its references can have been cleared since it was planned.
     local row = indexes.get(space.name, space.key_definition:extract_key(planned_row))
@@ -120,6 +120,10 @@ local function clear_reference(plan, change, removal)
     if obstacle == nil then
         held_rows.note_change(space, row, changed)
         box.space[space.name]:replace(changed)
+        -- An overlap that an earlier step has left can have hidden one from the test above.
+        if space.has_ranges and progress.deferred_rows ~= nil then
+            table.insert(progress.deferred_rows, {space = space, row = changed, previous = row, write = removal, is_dependent = true})
+        end
     end
     return obstacle
 end
@@ -182,7 +186,7 @@ function dependents.release(space, rows, progress, removal)
     for _, change in ipairs(plan.set_null) do
         yield_points.pass()
         if not is_marked_removed(plan, change.space, change.row) then
-            local obstacle = clear_reference(plan, change, removal)
+            local obstacle = clear_reference(plan, change, removal, progress)
             if obstacle ~= nil then
                 local details = {space = change.space.declared_name, constraint = obstacle.name, place = change.place}
                 details.id = wire.id(space.key, rows[change.place + 1])

@@ -56,7 +56,7 @@ local function new_read_verifier(write)
 end
 
 local function apply_client_write(write)
-    return authorize(write) or steps.apply(write.step, {})
+    return authorize(write) or steps.apply_whole(write.step, {})
 end
 
 local function apply_code_write(write)
@@ -81,7 +81,7 @@ local function apply_code_write(write)
             reply.refused = tasks_in_write.take_back_refused(write.request.tasks.completed, new_tasks or {}, rows, is_refused)
         end
     else
-        reply = steps.apply(write.step, {})
+        reply = steps.apply_whole(write.step, {})
     end
     if reply.status == 'ok' then
         reply.response = write.request.response
@@ -105,7 +105,7 @@ local function apply_dry_run(write)
 end
 
 local function apply_import(write)
-    local reply = authorize(write) or steps.apply(write.step, {omits_rows = true})
+    local reply = authorize(write) or steps.apply_whole(write.step, {omits_rows = true})
     if reply.status == 'ok' then
         -- The rows of an import would push the outcomes of other clients out of memory.
         reply.rows = {}

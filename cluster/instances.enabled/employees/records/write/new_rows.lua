@@ -4,6 +4,7 @@ local binary = require('records.values.binary')
 local buckets = require('records.catalog.buckets')
 local children = require('records.write.children')
 local constraints = require('records.write.constraints')
+local deferred_ranges = require('records.write.deferred_ranges')
 local ids = require('records.write.ids')
 local indexes = require('records.catalog.indexes')
 local key_sequences = require('records.catalog.key_sequences')
@@ -169,6 +170,7 @@ local function add_row(space, write)
     if rejection then
         return nil, rejection
     end
+    deferred_ranges.note(space, write, added, nil)
     if write.traversal_id ~= nil and added ~= nil then
         later_rows.note_added(write.traversal_id, space, added)
     end

@@ -94,6 +94,9 @@ end
 
 -- Like catch(), for one row of a step. Raises like written_bytes.charge().
 function rejections.change_one(change, space, write, progress)
+    if space.has_ranges then
+        write.deferred_rows = progress.deferred_rows
+    end
     local row, rejection, former_row = rejections.catch(change, space, write)
     written_bytes.charge(progress, row, former_row)
     return row, rejection

@@ -11,10 +11,11 @@
 --                                 It must ask the `guard` of each target, if there is one: write/guards.lua
 --
 -- `progress` belongs to one attempt. It has the id of each row so far by its place, from 1, and what write/dependents.lua and
--- write/written_bytes.lua have counted.
+-- write/written_bytes.lua have counted. Its `deferred_rows` are those of write/deferred_ranges.lua.
 -- In a trial, which has only additions, upserts and updates, a step checks its rows and stores none.
 -- With `omits_rows`, no step has a parent and the reply is sent without its rows, so they need no conversion.
 local children = require('records.write.children')
+local deferred_ranges = require('records.write.deferred_ranges')
 local guards = require('records.write.guards')
 local new_rows = require('records.write.new_rows')
 local rejections = require('records.write.rejections')
@@ -100,6 +101,19 @@ function steps.apply(step, progress)
         reply.row_spaces = step.space.name
     end
     return reply
+end
+
+--- Like apply(), for the step that is a whole write. If one of its rows can free a range for another, the ranges are tested last.
+function steps.apply_whole(step, progress)
+    if step.kind == KINDS.add or step.kind == KINDS.update then
+        return steps.apply(step, progress)
+    end
+    progress.deferred_rows = {}
+    local reply = steps.apply(step, progress)
+    if reply.status ~= 'ok' or progress.deferred_rows[1] == nil then
+        return reply
+    end
+    return deferred_ranges.check(progress.deferred_rows, steps.targets(step, {})) or reply
 end
 
 -- Applies a step of a batch or a sequence. Returns nil for children of a rejected row that have no mistake of their own.

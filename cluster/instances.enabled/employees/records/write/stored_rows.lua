@@ -5,6 +5,7 @@
 local authors = require('records.values.authors')
 local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')
+local deferred_ranges = require('records.write.deferred_ranges')
 local dependents = require('records.write.dependents')
 local field_values = require('records.constraints.field_values')
 local held_rows = require('records.write.held_rows')
@@ -217,7 +218,9 @@ local function update_row(space, write, found)
         return changed
     end
     held_rows.note_change(space, row, changed)
-    return box.space[space.name]:replace(changed), nil, row
+    local stored = box.space[space.name]:replace(changed)
+    deferred_ranges.note(space, write, stored, row)
+    return stored, nil, row
 end
 
 local function check_unreferenced(space, write, user_of_dependent)

@@ -2,6 +2,7 @@
 -- authorized after the steps before it, each read is verified where the code has made it, and the outcome has a result instead of rows.
 -- src/records/store/transaction/transaction.ts explains the whole mechanism.
 local change_log = require('records.changes.log')
+local deferred_ranges = require('records.write.deferred_ranges')
 local drawn_ids = require('records.write.drawn_ids')
 local guards = require('records.write.guards')
 local quoted_rows = require('records.write.quoted_rows')
@@ -131,17 +132,18 @@ local function apply_permitted_rows(transaction, separable, applied, verify_read
 end
 
 local function apply_all(transaction, verify_reads, separable)
-    local applied = {ids = {}, progress = {omits_rows = true}}
+    local applied = {ids = {}, progress = {omits_rows = true, deferred_rows = {}}}
     local rejection
     if separable ~= nil then
         rejection = apply_permitted_rows(transaction, separable, applied, verify_reads)
     else
         rejection = apply_range(transaction, 1, #transaction.targets, applied, verify_reads)
     end
-    return rejection or {status = 'ok', ids = applied.ids}
+    return rejection or {status = 'ok', ids = applied.ids, deferred_rows = applied.progress.deferred_rows}
 end
 
 --- Applies the steps in the open transaction. Replies with the id of each step's row, or with the first rejection.
+--- Ranges can still overlap afterward: the code may not have made its last step.
 ---@param transaction CodeTransaction
 ---@param verify_reads ReadVerifier?
 ---@param separable SeparableRows?
@@ -159,6 +161,10 @@ function transactions.apply(transaction, verify_reads, separable)
     local reply = transactions.apply_steps(transaction, verify_reads, separable)
     if reply.status ~= 'ok' then
         return reply
+    end
+    local overlap = not given.has_failed and deferred_ranges.check(reply.deferred_rows, transaction.targets)
+    if overlap then
+        return overlap
     end
 
     local outcome = {status = 'ok', rows = {}, result = given.result}
