@@ -89,19 +89,19 @@ roles_cfg:
         remove: { status: { eq: CANCELED } }
         expires: hold_until
         checks:
-          ends_after_start: { ends_at: { gt: { field: starts_at } } }
           # Only a payment clears `hold_until`. So a client cannot confirm without paying, and a confirmed booking never expires.
           paid_before_confirmed: { or: [{ status: { ne: CONFIRMED } }, { hold_until: { is_null: true } }] }
-        indexes: [[room_id, ends_at]]
+        unique:
+          - { fields: [room_id], without_overlaps: [starts_at, ends_at], where: { status: { ne: CANCELED } } }
         fields:
           - { name: id, type: unsigned }
           - *organization
           - { name: booked_by, type: string, immutable: true }
           - { name: title, type: string }
-          # `book` tests for overlaps once. That is enough, because the room and the times never change, and CANCELED is final.
+          # Another room can have another price.
           - { name: room_id, type: unsigned, references: rooms, same: [organization_id], immutable: true }
-          - { name: starts_at, type: datetime, immutable: true }
-          - { name: ends_at, type: datetime, immutable: true }
+          - { name: starts_at, type: datetime }
+          - { name: ends_at, type: datetime }
           - name: status
             type: string
             values: [TENTATIVE, CONFIRMED, CANCELED]

@@ -7,8 +7,7 @@ const holdMs = 15 * 60 * 1000;
 
 export const book = mutation(
   {
-    description:
-      'Books a room, unless another booking overlaps. A room with a price is only held until it is paid.',
+    description: 'Books a room. A room with a price is only held until it is paid.',
     args: { roomId: t.id, title: t.string, startsAt: t.dateTime, endsAt: t.dateTime },
     returns: t.nullable(t.row('bookings')),
     writes: ['bookings'],
@@ -23,15 +22,6 @@ export const book = mutation(
     if (!room || !membership)
       throw new OperationError('ROOM_NOT_FOUND', 'Your organizations have no room with this id');
     if (membership.role === 'VIEWER') throw new OperationError('BOOKING_FORBIDDEN', 'A viewer cannot book');
-
-    // The mutation is serializable: if another booking takes the slot meanwhile, this function runs again.
-    const overlaps = await db.bookings.count({
-      roomId: { eq: roomId },
-      endsAt: { gt: startsAt },
-      startsAt: { lt: endsAt },
-      status: { ne: 'CANCELED' },
-    });
-    if (overlaps > 0) throw new OperationError('ROOM_TAKEN', 'The room is already booked at this time');
 
     const { organizationId, priceCents } = room;
     const holdUntil = priceCents > 0 ? new Date(Date.now() + holdMs).toISOString() : null;

@@ -129,7 +129,7 @@ void test('an unpaid hold blocks its room for 15 minutes, and cannot be confirme
     /holdUntil|hold_until/,
   );
   await gateway.advanceClock(14 * minute);
-  await assert.rejects(book(paidRoom), { code: 'ROOM_TAKEN' });
+  await assert.rejects(book(paidRoom), { code: 'BOOKING_EXISTS' });
   await gateway.advanceClock(minute);
   assert.deepEqual([await statusOf(held), await statusOf(free)], [undefined, 'TENTATIVE']);
   await book(paidRoom);
@@ -200,9 +200,12 @@ void test('the steps remove more than one transaction can, and leave other organ
   await write(kim, 'foundOrganization(slug: "bolt", name: "Bolt")');
   await write(kim, 'addRoom(input: { organizationId: 2, name: "Attic" })');
   await write(kim, `book(roomId: 3, title: "Talk", ${slotIn(24)})`);
-  const booking = `{ organizationId: 1, roomId: 1, bookedBy: "bob", title: "Talk", ${slotIn(24)} }`;
-  for (let batch = 0; batch < 3; batch += 1)
-    await write(operator, `addBookings(input: { bookings: [${booking.repeat(70)}] })`);
+  const booking = (hours) =>
+    `{ organizationId: 1, roomId: 1, bookedBy: "bob", title: "Talk", ${slotIn(hours)} }`;
+  for (let batch = 0; batch < 3; batch += 1) {
+    const bookings = Array.from({ length: 70 }, (_, index) => booking(24 + 70 * batch + index));
+    await write(operator, `addBookings(input: { bookings: [${bookings.join(' ')}] })`);
+  }
 
   // The attachments of this booking exceed the 4 MiB of a cascade.
   await write(bob, `addComment(input: { bookingId: ${await book(paidRoom)}, text: "Photos" })`);

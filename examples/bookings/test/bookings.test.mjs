@@ -104,18 +104,19 @@ void test('of 20 simultaneous bookings of one slot, one succeeds', async () => {
   const failures = (await Promise.allSettled(attempts)).filter(({ status }) => status === 'rejected');
   assert.deepEqual(
     failures.map(({ reason }) => reason.code),
-    Array(19).fill('ROOM_TAKEN'),
+    Array(19).fill('BOOKING_EXISTS'),
   );
   assert.equal(await countOf(vic, 'bookings'), 2);
 });
 
-void test('no change of a booking gets past the test for overlaps', async () => {
-  await refused(ann, book('10:30', '11:30'), 'ROOM_TAKEN');
-  await violates(ann, book('13:00', '12:00'), 'ends_after_start');
-  await violates(
+void test('no change of a booking makes an overlap', async () => {
+  await refused(ann, book('10:30', '11:30'), 'BOOKING_EXISTS');
+  await violates(ann, book('13:00', '12:00'), 'ends_at.after_start');
+  await write(ann, book('12:00', '13:00'));
+  await refused(
     bob,
     `updateBooking(input: { id: ${bookingId}, endsAt: "2030-05-06T18:00:00Z" })`,
-    'ends_at.immutable',
+    'BOOKING_EXISTS',
   );
   await violates(bob, `updateBooking(input: { id: ${bookingId}, roomId: 2 })`, 'room_id.immutable');
   await refused(vic, `updateBooking(input: { id: ${bookingId}, status: CANCELED })`, 'BOOKING_FORBIDDEN');
