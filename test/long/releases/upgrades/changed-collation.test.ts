@@ -71,15 +71,15 @@ const transferTo = (node: string) =>
     return (await cluster().waitForLeader()) === node;
   });
 
-test('in a rolling restart, all nodes change their order once, whichever of them leads', async () => {
+test('beside a rolling restart, all nodes change their order once, whichever of them leads', async () => {
   const lists = await listsDuring(async () => {
     await cluster().reconfigure(declare({ collation: 'unicode_ci' }));
     await restart(second);
     await waitForOrder(second, byBytes);
     await transferTo(second);
+    await cluster().storeDeclaration();
     for (const node of cluster().names) await waitForOrder(node, collated);
     await transferTo(third);
-    await waitForProblem(third, 'another leader has changed its collation');
     await restart(first);
     await transferTo(first);
     await restart(third);
@@ -95,10 +95,10 @@ test('rows that have become duplicates are reported until they are corrected, an
   await expect(on(first).run(`box.space.users:insert({9, 'DAHL'})`)).rejects.toThrow('Duplicate');
 });
 
-test('a reload without the collation restores the order of bytes, and allows other spellings', async () => {
+test('a declaration without the collation restores the order of bytes, and allows other spellings', async () => {
   const lists = await listsDuring(async () => {
     await cluster().reconfigure(declare({}));
-    for (const node of cluster().names) await on(node).run(`require('config'):reload()`);
+    await cluster().storeDeclaration();
     for (const node of cluster().names) await waitForOrder(node, byBytes.toSpliced(2, 1));
   });
   expect(lists).toEqual([collated.toSpliced(1, 1), byBytes.toSpliced(2, 1)]);
