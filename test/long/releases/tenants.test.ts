@@ -59,10 +59,11 @@ test('renamed fields keep their constraints', async () => {
   expect(code).toBe(0);
 });
 
+const isRefused = async () => (await command('check')).output.includes('lowercase would merge');
+
 test.each([{}, { collation: 'unicode_ci' }])(
   'a leader that gets the declaration without a plan merges no tenants, with %j',
   async (keys) => {
-    const isRefused = async () => (await command('check')).output.includes('lowercase would merge');
     await save({ notes: declareOwned({ lowercase: true, ...keys }) });
     await cluster().storeDeclaration();
     await waitFor('the leader refuses', isRefused, patience);
