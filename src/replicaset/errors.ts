@@ -201,7 +201,7 @@ interface OutdatedDetails {
 }
 
 /**
- * A node does not know a part of the request: its version or config.yaml is older than that of this gateway, or it cannot carry out a
+ * A node does not know a part of the request: its version or declaration is older than that of this gateway, or it cannot carry out a
  * part of the declaration. Nothing was applied.
  */
 export class NodeOutdatedError extends Error {
@@ -209,7 +209,8 @@ export class NodeOutdatedError extends Error {
   readonly node: string;
 
   constructor(node: string, { problems = [], ...options }: OutdatedDetails = {}) {
-    let reason = 'it has an older version or config.yaml, or the space differs from its declaration';
+    let reason =
+      'it has an older version, the file of the gateway is not released, or the space differs from its declaration';
     // Any client gets this message, and the text of a problem can name rows that a rule hides.
     if (problems.length > 0) reason = `it cannot apply ${problems.map(({ path }) => path).join(', ')}`;
     super(`${node} cannot serve part of this request: ${reason}`, options);

@@ -87,6 +87,10 @@ function findNodeProblems(node: NodeView, { nodes }: ReplicaSetView): readonly s
   const { name, reach, status } = node;
   if (reach !== 'reachable' || status === null) return [`${name}: ${describeUnreachable(node)}`];
   if (status.readOnlyReason === 'orphan') return [`${name} has not caught up yet (orphan)`];
+  // No node of a new cluster has a declaration before the first gateway has started.
+  const doesAnyNodeServe = nodes.some((other) => other.status?.declaration !== undefined);
+  if (status.lacksDeclaration !== undefined && doesAnyNodeServe)
+    return [`${name} serves no rows. ${status.lacksDeclaration}`];
 
   const peerNames = status.replication.map(({ peer }) => peer);
   const loadedNames = [name, ...peerNames].toSorted();

@@ -69,6 +69,7 @@ const outlineField = (field: SpaceField) => ({
   ...encodeNames(field),
   ...(field.references !== null && { references: field.references }),
   ...(field.inverse !== null && { inverse: field.inverse }),
+  ...(field.isLowercase && { lowers_operands: true }),
 });
 
 const encodeNames = ({ name, renamedFrom }: Pick<Space, 'name' | 'renamedFrom'>) =>

@@ -1,7 +1,7 @@
 import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { callerOf } from '../../support/callers.js';
+import { callerOf, configWith } from '../../support/callers.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { insertRows } from '../../support/insert-rows.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
@@ -77,6 +77,19 @@ test('rows that would be equal in lower case stop the release', async () => {
   expect(await command('release')).toMatchObject({ code: 1 });
   expect(await emailOf(5)).toBe('User5@X.org');
   await send('mutation { removeUser(input: { id: 7002 }) { __typename } }');
+});
+
+test('a gateway whose lowercase is not released refuses the space, and serves the others', async () => {
+  const draft = await GatewayProcess.start(
+    await configWith(cluster(), { ...declare(withLowercase), ...declareNotes() }),
+  );
+  onTestFinished(async () => void (await draft.end('SIGKILL')));
+  const caller = callerOf(draft.url);
+  const query = '{ users(filter: { email: { ne: "User1@X.org" } }, first: 1) { nodes { id } } }';
+  expect(await caller.codesOf(query)).toEqual(['NOT_AVAILABLE']);
+  await draft.waitForOutput(/`lowercase` for email, which is not released/);
+  expect(await caller.codesOf('{ notes { totalCount } }')).toEqual([]);
+  expect((await send(query)).users.nodes).toEqual([{ id: '2' }]);
 });
 
 test('a release converts all rows, through a failover and beside a gateway with the former file', async () => {

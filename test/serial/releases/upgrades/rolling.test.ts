@@ -225,10 +225,11 @@ describe(`an upgrade from ${previousRelease}`, needs('the Git history'), () => {
       cluster.setApplication(bundledApplicationDir);
       await cluster.kill('a1', 'SIGTERM');
       await cluster.restart('a1');
-      await expectCommand(cluster, 'wait');
+      await waitForLinks(cluster);
       const refusal = { code: 1, output: expect.stringMatching(/Run\s+`employee-gateway\s+upgrade`/) };
       expect(await cluster.readLogs(1_000)).toEqual(refusal.output);
       expect(await runCommand(cluster, 'check')).toEqual(refusal);
+      expect(await runCommand(cluster, 'wait', '--timeout', '2')).toEqual(refusal);
       expect(await runCommand(cluster, 'transfer', 'a1', '--timeout', '1')).toEqual(refusal);
 
       // Replica reads go to the followers in turn.

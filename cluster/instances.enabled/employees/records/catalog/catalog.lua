@@ -165,6 +165,10 @@ local function apply_outline(space, outline)
     -- Renames only afterwards, because the search above compares the names.
     for i, field in ipairs(listed) do
         field.name = outline.fields[i].name
+        -- Filters of that gateway would miss the values with capital letters.
+        if outline.fields[i].lowers_operands and field.entry ~= nil and field.entry.lowercase == nil then
+            mark_changed_meaning(space, ('the gateway has `lowercase` for %s, which is not released'):format(field.name))
+        end
     end
 
     space.declared_name = outline.name

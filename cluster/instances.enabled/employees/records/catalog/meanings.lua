@@ -19,6 +19,7 @@ local meanings = {}
 ---@field renamed_from string|nil
 ---@field references string|nil
 ---@field inverse string|nil
+---@field lowers_operands boolean|nil Only in an outline: the gateway converts the operands of filters to lower case.
 
 --- A parsed space; or a space in an outline, the summary that a gateway sends of its declaration (releases/gateways.lua).
 ---@class NamedSpace

@@ -19,6 +19,7 @@ local catalog = require('records.catalog.catalog')
 local comparisons = require('records.catalog.comparisons')
 local declarations = require('records.catalog.declarations')
 local formats = require('records.catalog.formats')
+local fun = require('fun')
 local gateways = require('records.releases.gateways')
 local meanings = require('records.catalog.meanings')
 local active = require('records.releases.active')
@@ -190,7 +191,8 @@ local function new_outline_catalog(outline, hash)
     local differing = {}
     for _, space in ipairs(outline) do
         local own_space = spaces.parsed[space.name]
-        if own_space ~= nil and meanings.have_same_names(space, own_space) then
+        local lowers_operands = fun.any(function(field) return field.lowers_operands end, space.fields)
+        if own_space ~= nil and meanings.have_same_names(space, own_space) and not lowers_operands then
             by_name[space.name] = own_space
         else
             by_name[space.name] = space
