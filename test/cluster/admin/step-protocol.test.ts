@@ -99,6 +99,7 @@ describe('a node', () => {
     });
     await run('release.reload');
     expect(await run('upgrade.read')).toEqual([]);
+    expect(await run('upgrade.read_all')).toMatchObject([{ hash }]);
     await run('upgrade.store', { declarations: [running], current_hash: hash });
     await run('release.store', running);
     await run('release.wait_for_position', await run('release.wait_for_schema'));
