@@ -6,12 +6,13 @@ const unitsByLimit = new Map(Object.entries(changeLogKeys).map(([name, { unit }]
 
 /**
  * Validates the settings of the Tarantool role `roles.records` that limit how much the nodes retain: changes, and
- * results of writes. Returns the problems with which a node would not start (see retention.lua and outcomes.lua).
+ * results of writes. The nodes apply them unchecked, in retention.lua and outcomes.lua.
  */
 export function checkRetention(roleSettings: ConfigMap): readonly string[] {
-  const { changes, idempotency_max_records: maxRecords } = roleSettings;
+  const { changes, idempotency_max_records: maxRecords, idempotency_ttl: ttl } = roleSettings;
   const problems = [...checkChangeLogLimits(changes)];
   if (maxRecords != null) problems.push(...checkLimit('idempotency_max_records', maxRecords, 'records'));
+  if (ttl != null) problems.push(...checkLimit('idempotency_ttl', ttl, 'seconds'));
   return problems;
 }
 

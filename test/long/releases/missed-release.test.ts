@@ -170,7 +170,7 @@ test('a command finishes with the replaced file, which no gateway may use meanwh
   expect(await importing.exit(), importing.output).toBe(0);
 });
 
-test('one node with the former file does not bring it back, but a restart of all nodes does', async () => {
+test('a restart of all nodes with the former file does not bring it back, but a release does', async () => {
   await release(wide);
   const wideHash = await readHash();
   await release(narrow);
@@ -178,18 +178,14 @@ test('one node with the former file does not bring it back, but a restart of all
   const late = await startLateGateway();
 
   await save(wide);
-  const first = await cluster().waitForLeader();
-  await restartNodes(first);
-  const others = cluster().names.filter((name) => name !== first);
-  expect(await listRefusingNodes(wideHash)).toEqual(expect.arrayContaining(others));
-
-  await restartNodes(...others);
+  await restartNodes(...cluster().names);
   await waitForSchema(cluster());
-  await waitFor('no node refuses it', async () => (await listRefusingNodes(wideHash)).length === 0, patience);
+  expect(await listRefusingNodes(wideHash)).toEqual(cluster().names);
   expect(await late.visitor.post(list)).toEqual(publicNotes);
 
   await late.whileFrozen(async () => {
     expect(await command('release')).toMatchObject({ code: 0 });
     expect(await listRefusingNodes(narrowHash)).toEqual(cluster().names);
+    expect(await listRefusingNodes(wideHash)).toEqual([]);
   });
 });

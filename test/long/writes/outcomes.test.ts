@@ -133,18 +133,3 @@ test('large writes go on when old records are being removed for room, and then l
   expect(storedBytes / memoryBytes).toBeCloseTo(3 / 8, 1);
   expect([await update(1_000_000), await update(10)]).toEqual(['OUT_OF_MEMORY', 'ok']);
 });
-
-test('the role rejects invalid settings', async () => {
-  const cluster = await TestCluster.prepare({
-    names: ['instance001'],
-    adjust: withSettings({ idempotency_ttl: 0 }),
-  });
-  try {
-    await cluster.restart('instance001');
-    expect(await cluster.process('instance001').exited).toMatchObject({ code: 1 });
-    const logs = await cluster.readLogs();
-    expect(logs).toContain('idempotency_ttl: must be an integer from 1 on, not 0');
-  } finally {
-    await cluster.stop();
-  }
-});

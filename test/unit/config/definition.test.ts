@@ -364,6 +364,9 @@ test.each([
   [{ changes: { ttl: '1h' } }, 'changes.ttl: must be a whole number of seconds, at least 1'],
   [{ changes: { max_bytes: 1.5 } }, 'changes.max_bytes: must be a whole number of bytes, at least 1'],
   [{ idempotency_max_records: 0 }, 'idempotency_max_records: must be a whole number of records, at least 1'],
+  [{ idempotency_ttl: 0 }, 'idempotency_ttl: must be a whole number of seconds, at least 1'],
+  [{ idempotency_ttl: '10m' }, 'idempotency_ttl: must be a whole number of seconds, at least 1'],
+  [{ rebuild_min_rows: -1 }, 'rebuild_min_rows: must be a whole number of rows, at least 1'],
 ])('the limits %j are checked before a node reads them', (limits, problem) => {
   const config = oneReplicaSet({ a: { ...listening('h:1'), roles_cfg: { 'roles.records': limits } } });
   expect(runAtOnce(defineCluster(config))).toMatchObject(
