@@ -89,7 +89,7 @@ test('start prints what it erases by a file that was changed while it did not ru
   await declare({ novels: books(lines, {}, { removed: ['fax'] }).books });
   await start();
   await launched.waitForOutput(/ERASES values/);
-  expect(launched.output).toContain('ERASES values: novels.fax is listed as removed');
+  expect(launched.output).toContain('ERASES values: novels: erase the values of fax');
 });
 
 test('a save that drops a space prints the number of its rows', async () => {
