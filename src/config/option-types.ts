@@ -35,7 +35,6 @@ const typedOptions = [
   { path: ['roles'], type: listType },
   { path: ['roles_cfg'], type: mapType },
   { path: ['roles_cfg', 'roles.records'], type: mapType },
-  { path: ['roles_cfg', 'roles.records', 'idempotency_ttl'], type: secondsType },
 ];
 
 /**

@@ -184,7 +184,7 @@ cases:
     orderedBy:
       MEMBER_ID, PRICE DESC: [1, 2, 3, 4, 6, 5]
     except:
-      plain: { errors: [{ code: BAD_USER_INPUT, field: orderBy.thenBy, message: index price }] }
+      plain: { errors: [{ code: BAD_USER_INPUT, field: orderBy.thenBy, message: needs an index }] }
   nested lists in an order without an index:
     request: '{ members(first: 2) { nodes { packets(first: 2, orderBy: { field: WEIGHT }) { nodes { id } } } } }'
     data:

@@ -112,6 +112,15 @@ local function add_newer_keys(space, node_space)
     end
 end
 
+-- A cycle that an older gateway writes would also break the walks of newer gateways.
+local function add_tree_constraint(space, field)
+    local name = field.origin.name
+    field.is_tree = true
+    space.has_constraints = true
+    space.declared_constraints = table.copy(space.declared_constraints)
+    table.insert(space.declared_constraints, {kind = 'tree', name = name .. '.tree', field = name})
+end
+
 -- Completes `space`, which a gateway has declared, with `node_space`: the same space in the declaration of this node.
 local function merge_node_declaration(space, node_space, is_gateway_older)
     space.has_rules = space.has_rules or node_space.has_rules
@@ -129,9 +138,9 @@ local function merge_node_declaration(space, node_space, is_gateway_older)
                 -- An older gateway must not store values that newer gateways cannot read, so its values must also fit `node_field`.
                 field.newer = node_field
                 field.is_author = field.is_author or node_field.is_author
-                -- A cycle would also break the walks of newer gateways.
-                field.is_tree = field.is_tree or node_field.is_tree
-                space.has_constraints = space.has_constraints or field.is_tree
+                if node_field.is_tree and not field.is_tree then
+                    add_tree_constraint(space, field)
+                end
             end
         end
     end
