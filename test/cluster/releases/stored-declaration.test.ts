@@ -59,9 +59,10 @@ test('the first gateway installs its declaration, and a second one with another 
 
   const second = await startGateway(cluster, { CLUSTER_CONFIG: await configWith(cluster, draft.spaces) });
   onTestFinished(() => second.stop());
-  expect(await second.ask('{ items { nodes { code } } }')).toEqual(rows);
+  await expect(second.ask('{ items { totalCount } }')).rejects.toMatchObject({ codes: ['NOT_AVAILABLE'] });
   await cluster.call(node, 'records.write', { op: 'install', declaration: compileSettings(draft) });
   expect(await readHash(cluster)).toBe(cluster.definition.declaration.hash);
+  expect(await first.ask('{ items { nodes { code } } }')).toEqual(rows);
 });
 
 describe('on data whose declaration is not compiled', () => {
