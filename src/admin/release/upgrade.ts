@@ -8,8 +8,7 @@ import { bundledApplicationDir } from '../../node-setup/node-command.js';
 import { type CompiledDeclaration, compileDeclaration } from '../../records/declaration/compile.js';
 import { parseDeclarationInSlices } from '../../records/declaration/declaration.js';
 import { computeVariant, isSameDeclaration } from '../../records/declaration/variant.js';
-import type { ReplicaSetView } from '../../replicaset/view.js';
-import { findLeaderStatus } from '../../shards/observed-shards.js';
+import { findLeaderStatus, type ObservedShards } from '../../shards/observed-shards.js';
 import { protocolVersion } from '../../tarantool/protocol-version.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { StoredSource } from '../steps/step-results.js';
@@ -32,7 +31,7 @@ export async function upgradeStoredDeclarations(
   const steps = nodes.withPreamble(await buildModuleLoader());
   let hasStored = false;
   for (const shard of nodes.shards.all) {
-    const { node, result: sources } = await steps.runOnLeader(shard, chooseReadStep(shard.replicaSet.view));
+    const { node, result: sources } = await readOutdatedSources(steps, shard);
     if (sources.length === 0) continue;
 
     // The settings of the role are only in the file, and an upgrade must not change what running nodes serve.
@@ -47,10 +46,13 @@ export async function upgradeStoredDeclarations(
   return hasStored;
 }
 
-/** A leader of the previous release follows its file, so a compiled form from before its last restart can have outdated settings. */
-function chooseReadStep(view: ReplicaSetView): 'upgrade.read' | 'upgrade.read_all' {
-  const leaderProtocol = findLeaderStatus(view)?.protocol ?? protocolVersion;
-  return leaderProtocol < protocolVersion ? 'upgrade.read_all' : 'upgrade.read';
+async function readOutdatedSources(steps: NodeSteps, shard: ObservedShards['all'][number]) {
+  // This call waits for a leader, whose version is unknown before.
+  const uncompiled = await steps.runOnLeader(shard, 'upgrade.read');
+  const leader = shard.replicaSet.view.nodes.find(({ name }) => name === uncompiled.node);
+  // A leader of the previous release follows its file, so a compiled form from before its last restart can have outdated settings.
+  const isCurrentVersion = leader?.status?.protocol === protocolVersion;
+  return isCurrentVersion ? uncompiled : steps.runOnLeader(shard, 'upgrade.read_all');
 }
 
 async function buildModuleLoader(): Promise<string> {
