@@ -32,7 +32,8 @@ function agreement.do_shards_agree()
     if not buckets.is_on() then
         return true
     end
-    return confirmation.variant == active.variant and fiber.clock() <= confirmation.at + CONFIRMATION_SECONDS
+    local is_recent = confirmation.at ~= nil and fiber.clock() <= confirmation.at + CONFIRMATION_SECONDS
+    return is_recent and confirmation.variant == active.variant
 end
 
 function agreement.stage()
