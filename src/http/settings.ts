@@ -62,7 +62,7 @@ export interface HttpSettings {
   readonly pagesDirectory?: string;
 }
 
-/** Of WebSockets and event streams. Proxies close silent connections after 30 s or more. */
+/** The time between two pings of a WebSocket or an event stream. Proxies close silent connections after 30 s or more. */
 export const pingIntervalMs = 12_000;
 
 export const defaultSettings: Required<Omit<HttpSettings, 'host' | 'port' | 'requestTimeoutMs'>> = {

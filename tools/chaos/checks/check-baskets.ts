@@ -3,7 +3,7 @@ import type { Check } from './check.js';
 
 /* Each transaction keeps the total of a basket equal to the prices of its goods. So the parts of one answer must agree. */
 
-/** Its parts need separate calls to a node: the baskets, their goods, the basket of each good, the counts, and the groups. */
+/** Builds a query whose parts need separate calls: the baskets, their goods, the basket of each good, the counts, and the groups. */
 export const buildBasketQuery = (consistency: 'LEADER' | 'REPLICA'): string => `{
   topology { term leader { name } }
   baskets(read: { consistency: ${consistency} }) {

@@ -105,8 +105,15 @@ local function preparing()
         return ('sharding.bucket_count must stay %d'):format(count)
     end
     local is_updating = leadership.may_write() and not (schema.is_ensured() and vshard.has_current_schema())
-    return inspect_spaces().first_conflict or inspect_spaces().unprepared or (is_updating and 'updating the schema' or nil)
-        or leadership.may_write() and schema.can_differ() and 'completing a release: run `employee-gateway release` again if it was interrupted' or nil
+    local problem = inspect_spaces().first_conflict or inspect_spaces().unprepared
+    if problem then
+        return problem
+    elseif is_updating then
+        return 'updating the schema'
+    elseif leadership.may_write() and schema.can_differ() then
+        return 'completing a release: run `employee-gateway release` again if it was interrupted'
+    end
+    return nil
 end
 
 -- Pausing the rebalancer stops neither a plan that is in progress, nor a move by hand.
