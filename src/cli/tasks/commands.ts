@@ -23,6 +23,7 @@ export const taskCommands: CommandDefinitions = {
           'Only the tasks that are waiting, running or failed. retry takes failed tasks by default',
       },
       '--args': { placeholder: 'json', description: 'The arguments for run, as a JSON object' },
+      ...skipTasksOption,
       '--limit': { placeholder: 'count', description: 'List this many tasks', default: defaultListLimit },
       '--after': { placeholder: 'cursor', description: 'List the next page' },
       '--json': { description: 'Print the counts or the list as JSON' },

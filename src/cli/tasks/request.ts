@@ -7,10 +7,18 @@ import type { CommandArguments } from '../command-arguments.js';
 import { parseListLimit } from '../history/limit.js';
 import { parseOption } from '../option-values.js';
 
+/** The task that `tasks run` starts. */
+export interface TaskRun {
+  readonly kind: string;
+  readonly argsJson: string;
+  /** True if its writes, and those of the tasks that it enqueues, cause no change tasks. */
+  readonly skipsTasks: boolean;
+}
+
 /** What a command line of `employee-gateway tasks` asks for. */
 export type TasksRequest =
   | { readonly action: 'count' | 'pause' | 'resume' }
-  | { readonly action: 'run'; readonly kind: string; readonly argsJson: string }
+  | ({ readonly action: 'run' } & TaskRun)
   | { readonly action: 'skip'; readonly kind: string }
   | {
       readonly action: 'list';
@@ -25,7 +33,7 @@ export type TasksRequest =
 const optionsByAction = {
   count: ['--json'],
   list: ['--kind', '--state', '--limit', '--after', '--json'],
-  run: ['--args'],
+  run: ['--args', '--skip-tasks'],
   retry: ['--kind', '--state'],
   cancel: ['--kind', '--state'],
   skip: ['--kind'],
@@ -79,7 +87,7 @@ function parseRun([kind, ...others]: readonly string[], args: CommandArguments):
   const parsed = parseJson(argsJson);
   if (!isObject(parsed) || Array.isArray(parsed))
     throw createUsageError(`--args must be a JSON object, such as '{"month":"2027-01"}'`);
-  return { action: 'run', kind, argsJson };
+  return { action: 'run', kind, argsJson, skipsTasks: args.has('--skip-tasks') };
 }
 
 function parseSkip(args: CommandArguments): TasksRequest {

@@ -8,6 +8,7 @@ import { loadProject, type ProjectConfig } from '../../extensions/load.js';
 import { parseTaskArguments } from '../../extensions/tasks/task-arguments.js';
 import type { TaskKind } from '../../extensions/tasks/task-kind.js';
 import { isNameOfSpace } from '../../records/model/former-names.js';
+import type { Space } from '../../records/model/space.js';
 import { encodeQueueLimits, type QueueReply } from '../../records/protocol/task-calls.js';
 import { homeBucket } from '../../shards/bucket-router.js';
 import { describeCallFailure } from '../../tasks/admin/call-failures.js';
@@ -16,6 +17,7 @@ import { pauseMessage } from '../../tasks/pause.js';
 import type { TaskQueue } from '../../tasks/queue.js';
 import { exitCodes } from '../exit-codes.js';
 import { quoteUnlessPlain } from '../history/change-text.js';
+import type { TaskRun } from './request.js';
 import { describeTaskError } from './tasks-text.js';
 
 interface RunSession {
@@ -33,19 +35,17 @@ const pollIntervalMs = 200;
 const maxFailedPolls = 12;
 
 /** `employee-gateway tasks run`: enqueues a task, and waits for its end. Resolves to the exit code, or rejects with OperatorError. */
-export async function runTask(
-  { kind: name, argsJson }: { readonly kind: string; readonly argsJson: string },
-  session: RunSession,
-): Promise<number> {
+export async function runTask(run: TaskRun, session: RunSession): Promise<number> {
+  const { kind: name, argsJson } = run;
   const { terminal, summary, signal } = session;
   const { tasks } = await loadProject(session.project);
   const kind = findKind(name, tasks);
   checkArguments(kind, argsJson);
-  for (const effect of describeSideEffects(kind, tasks)) terminal.say(effect);
+  for (const effect of describeSideEffects(kind, tasks, run)) terminal.say(effect);
 
   const id = randomUUID();
   try {
-    await startTask(kind, { id, argsJson }, session);
+    await startTask(kind, { ...run, id }, session);
     terminal.say(`Started ${name} as the task ${id}`);
     if (summary.isPaused) terminal.say(terminal.paint('yellow', pauseMessage));
     if (!summary.kinds.some((known) => known.name === name && known.isKnown))
@@ -62,18 +62,24 @@ export async function runTask(
   }
 }
 
-/** Says what the writes of a task with `each` do besides. */
+/** Says what the writes of a task do besides. */
 function describeSideEffects(
   { each, writes, touch }: TaskKind,
   tasks: readonly TaskKind[],
+  { skipsTasks }: TaskRun,
 ): readonly string[] {
-  if (each === undefined) return [];
+  const describeChangeTask = (space: Space, { name }: TaskKind) =>
+    skipsTasks
+      ? `Skips the tasks of ${name}`
+      : `Each change of ${space.name} can cause a task of ${name}. To cause none, add --skip-tasks`;
   return writes.flatMap((space) => {
-    const authorFields = space.fields.filter(({ updateClaim }) => touch && updateClaim !== null);
+    const authorFields = space.fields.filter(
+      ({ updateClaim }) => each !== undefined && touch && updateClaim !== null,
+    );
     const changeTasks = tasks.filter(({ on }) => on !== undefined && isNameOfSpace(on.space.name, space));
     return [
       ...authorFields.map(({ name }) => `Each update of ${space.name} sets ${name} to null`),
-      ...changeTasks.map(({ name }) => `Each change of ${space.name} can cause a task of ${name}`),
+      ...changeTasks.map((changeTask) => describeChangeTask(space, changeTask)),
     ];
   });
 }
@@ -104,7 +110,7 @@ function checkArguments(kind: TaskKind, argsJson: string): void {
 
 async function startTask(
   kind: TaskKind,
-  { id, argsJson }: { readonly id: string; readonly argsJson: string },
+  { id, argsJson, skipsTasks }: TaskRun & { readonly id: string },
   { queue }: RunSession,
 ): Promise<void> {
   const request = {
@@ -113,6 +119,7 @@ async function startTask(
     args: argsJson,
     has_each: kind.each !== undefined,
     is_schedule: kind.times !== undefined,
+    skips_tasks: skipsTasks,
     ...encodeQueueLimits(kind),
   };
   const reply = await queue.callBucket({ bucket: homeBucket }, 'start', request);

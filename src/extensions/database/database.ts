@@ -28,7 +28,7 @@ import { CallSite, CallSiteSampler } from './call-site.js';
 import { type CallerSource, EnqueuedTasks, enqueueKey } from './enqueued-tasks.js';
 import { refuseExtraArguments, type Method } from './extra-arguments.js';
 import { InputPaths, type PassedRow } from './input-paths.js';
-import { ReadBudget } from './read-budget.js';
+import { ReadBudget, type ReadCall } from './read-budget.js';
 import { createReadMethods, type DatabaseContext } from './reads.js';
 import { markAsReported } from '../unhandled-rejections.js';
 import { findNamedError, warnOfRefusedWrite, type WriteCall } from './refused-writes.js';
@@ -76,11 +76,11 @@ export class UnitOfWork {
     this.#enqueuedTasks = new EnqueuedTasks(operation, context.callerSource);
     this.#recordsCallSites = getCallSiteSampler(operation.run).takesNextRun();
 
-    const isSerializable = operation.isolation === 'serializable';
     // Aliases and batches of computed fields run at the same time, so they share their limits. A run that commits can be repeated.
-    const budgetOptions =
-      commit === undefined ? { totals: context.store.shareRowTotals() } : { isSerializable };
-    this.#budget = new ReadBudget(operation, budgetOptions);
+    this.#budget = new ReadBudget(
+      operation,
+      commit === undefined ? context.store.shareRowTotals() : undefined,
+    );
     const meteredStore = operation.cost === undefined ? context.store.withMeter(this.#budget) : context.store;
     const { transaction, store } = meteredStore.begin({
       log: commit?.log ?? createReadLog(),
@@ -90,7 +90,7 @@ export class UnitOfWork {
       args,
       readPatterns: getReadPatterns(operation),
       spaces: operation.writes,
-      isSerializable,
+      isSerializable: operation.isolation === 'serializable',
       readsOwnWrites: this.#readsOwnWrites,
       codeKind: getCodeKind(operation),
       inputAt: this.#findInputPath,
@@ -237,8 +237,8 @@ export class UnitOfWork {
   }
 
   /** Charges the cost of a read, and starts the read. */
-  #runRead<T>(cost: number, start: () => Promise<T>): Promise<T> {
-    return this.#track(this.#budget.run(cost, start));
+  #runRead<T>(call: ReadCall, start: () => Promise<T>): Promise<T> {
+    return this.#track(this.#budget.run(call, start));
   }
 
   /** Counts a call as in flight until it settles. */

@@ -1,7 +1,15 @@
 import { GraphQLError } from 'graphql';
 import { askOperator, withClientMessage } from '../../base/errors.js';
-import { maxRepeatedRows, readCosts } from '../../records/query/read.js';
-import type { ReadMeter, RowTotals } from '../../records/store/operation.js';
+import { readCosts, type Read, type ReadKind } from '../../records/query/read.js';
+import {
+  createRowTotals,
+  type ReadMeter,
+  type RowCounts,
+  type RowTotals,
+} from '../../records/store/operation.js';
+import { describeConditions } from '../../records/store/read-tally.js';
+import { sortDistinct } from '../../base/sort-distinct.js';
+import type { Space } from '../../records/model/space.js';
 import { getCodeKind, type DatabaseUser } from '../declaration.js';
 
 /** The limits for code that declares no `cost`. */
@@ -19,11 +27,39 @@ const taskBudget: DefaultBudget = { freeCost: 2_000, examinedRows: 10_000_000, r
 
 type BudgetOwner = Pick<DatabaseUser, 'name' | 'root' | 'cost' | 'each'>;
 
-interface BudgetOptions {
-  /** Runs with the same totals share the limits of rows. */
-  readonly totals?: RowTotals;
-  /** True if the commit repeats each read. The leader limits the rows of such lists, but not the number of reads by id. */
-  readonly isSerializable?: boolean;
+/** A call of a method of `db` that reads. */
+export interface ReadCall {
+  readonly space: Pick<Space, 'name'>;
+  readonly kind: ReadKind;
+  readonly cost: number;
+}
+
+const methodNames: Readonly<Record<ReadKind, string>> = {
+  row: 'get',
+  page: 'find',
+  count: 'count',
+  groups: 'groups',
+};
+/** Describing the filter of a smaller read would take a noticeable part of its time. */
+const minDescribedRows = 50;
+const maxNamedReads = 3;
+
+const nameMethod = ({ space, kind }: Pick<ReadCall, 'space' | 'kind'>): string =>
+  `db.${space.name}.${methodNames[kind]}`;
+
+function describeRead(read: Read, examinedRows: number): string {
+  const conditions = examinedRows < minDescribedRows ? [] : sortDistinct(describeConditions(read.filter));
+  return conditions.length === 0 ? nameMethod(read) : `${nameMethod(read)} by ${conditions.join(' and ')}`;
+}
+
+function addRows(counts: RowCounts, rows: number, reads: string): void {
+  counts.total += rows;
+  counts.byReads.set(reads, (counts.byReads.get(reads) ?? 0) + rows);
+}
+
+function listLargestReads({ byReads }: RowCounts): string {
+  const largest = [...byReads].toSorted(([, a], [, b]) => b - a).slice(0, maxNamedReads);
+  return largest.map(([reads, rows]) => `${reads} (${rows} rows)`).join(', ');
 }
 
 /** Limits the reads of one run of custom code: by its declared `cost`, or else by the rows that they examine and return. */
@@ -31,16 +67,14 @@ export class ReadBudget implements ReadMeter {
   readonly #owner: BudgetOwner;
   readonly #limits: DefaultBudget;
   readonly #totals: RowTotals;
-  readonly #maxReads: number;
-  #readCount = 0;
   #spentCost = 0;
   #error: Error | null = null;
 
-  constructor(owner: BudgetOwner, { totals, isSerializable }: BudgetOptions = {}) {
+  /** Runs with the same `totals` share the limits of rows. */
+  constructor(owner: BudgetOwner, totals = createRowTotals()) {
     this.#owner = owner;
     this.#limits = owner.root === 'Task' ? taskBudget : requestBudget;
-    this.#totals = totals ?? { examined: 0, returned: 0 };
-    this.#maxReads = isSerializable ? maxRepeatedRows : Infinity;
+    this.#totals = totals;
   }
 
   get isEnforced(): boolean {
@@ -51,16 +85,19 @@ export class ReadBudget implements ReadMeter {
     return this.#error;
   }
 
-  addExamined(rows: number): void {
-    this.#totals.examined += rows;
+  addExamined(rows: number, read?: Read): void {
+    addRows(this.#totals.examined, rows, read === undefined ? 'related rows' : describeRead(read, rows));
     this.#checkRows();
   }
 
-  /** Charges a read, and starts it synchronously. Throws if it exceeds a declared `cost`, and rejects if it exceeds a limit of rows. */
-  run<T>(cost: number, start: () => Promise<T>): Promise<T> {
+  /**
+   * Charges a read, and starts it synchronously. Rejects if its rows exceed a limit. Throws once a limit is exceeded, which ends a loop
+   * that starts reads without awaiting them.
+   */
+  run<T>(call: ReadCall, start: () => Promise<T>): Promise<T> {
     const { name, cost: maxCost } = this.#owner;
-    this.#spentCost += cost;
-    if (maxCost === undefined) return this.#runAndCountRows(start);
+    this.#spentCost += call.cost;
+    if (maxCost === undefined) return this.#runAndCountRows(call, start);
     if (this.#spentCost <= maxCost) return start();
 
     const prices = `get costs ${readCosts.row}, find ${readCosts.page}, count and groups ${readCosts.count}`;
@@ -69,21 +106,21 @@ export class ReadBudget implements ReadMeter {
     throw createReadLimitError({ problem, advice, limit: 'readCost', max: maxCost });
   }
 
-  #runAndCountRows<T>(start: () => Promise<T>): Promise<T> {
-    this.#readCount += 1;
+  #runAndCountRows<T>(call: ReadCall, start: () => Promise<T>): Promise<T> {
+    if (this.#error !== null) throw this.#error;
     // Each read counts as one row in advance, which limits the reads that wait, and those that find nothing.
-    this.#addReturned(1);
-    if (this.#error !== null) return Promise.reject(this.#error);
+    this.#addReturned(1, call);
+    if (this.#error !== null) throw this.#error;
 
     return start().then((result) => {
-      if (Array.isArray(result) && result.length > 1) this.#addReturned(result.length - 1);
+      if (Array.isArray(result) && result.length > 1) this.#addReturned(result.length - 1, call);
       if (this.#error !== null) throw this.#error;
       return result;
     });
   }
 
-  #addReturned(rows: number): void {
-    this.#totals.returned += rows;
+  #addReturned(rows: number, call: ReadCall): void {
+    addRows(this.#totals.returned, rows, nameMethod(call));
     this.#checkRows();
   }
 
@@ -91,20 +128,17 @@ export class ReadBudget implements ReadMeter {
     if (!this.isEnforced || this.#error !== null) return;
     const { name } = this.#owner;
     const { examinedRows, returnedRows } = this.#limits;
-    if (this.#totals.examined > examinedRows) {
+    const { examined, returned } = this.#totals;
+    if (examined.total > examinedRows) {
       const problem = `The reads of ${name} examine more than ${examinedRows} rows`;
-      const advice = 'index the fields of their filters, read less, or declare a cost';
+      const advice = `index the fields of their filters, read less, or declare a cost. Most are examined by ${listLargestReads(examined)}`;
       this.#error = createReadLimitError({ problem, advice, limit: 'examinedRows', max: examinedRows });
-    } else if (this.#totals.returned > returnedRows) {
+    } else if (returned.total > returnedRows) {
       const codeKind = getCodeKind(this.#owner);
       const taskAdvice = codeKind === 'query' || codeKind === 'each' ? '' : 'use a task with each, ';
       const problem = `The reads of ${name} return more than ${returnedRows} rows`;
-      const advice = `aggregate with groups, ${taskAdvice}or declare a cost`;
+      const advice = `aggregate with groups, ${taskAdvice}or declare a cost. Most are returned by ${listLargestReads(returned)}`;
       this.#error = createReadLimitError({ problem, advice, limit: 'returnedRows', max: returnedRows });
-    } else if (this.#readCount > this.#maxReads) {
-      const problem = `${name} is serializable, so its reads may examine ${this.#maxReads} rows at most`;
-      const advice = "read less, or declare isolation: 'none'";
-      this.#error = createReadLimitError({ problem, advice, limit: 'examinedRows', max: this.#maxReads });
     }
   }
 }

@@ -26,7 +26,7 @@ import type { InputPaths } from './input-paths.js';
 import { assertKnownKeys, parsePassedFilter, parsePassedId } from './inputs.js';
 import { warnOfPartialCount } from './partial-counts.js';
 import { withPresentProperties } from './plain-rows.js';
-import { createReadLimitError } from './read-budget.js';
+import { createReadLimitError, type ReadCall } from './read-budget.js';
 
 /*
  * The methods with which a project's custom operation reads a space, such as `db.users.find`. All of them read from the leader, and
@@ -38,7 +38,7 @@ export type DatabaseContext = Pick<CustomCallContext, 'spaces' | 'store' | 'plai
 interface ReadScope {
   readonly operation: DatabaseUser;
   /** Charges a read, and starts it. Throws and rejects like `ReadBudget.run`. */
-  readonly runRead: <T>(cost: number, start: () => Promise<T>) => Promise<T>;
+  readonly runRead: <T>(call: ReadCall, start: () => Promise<T>) => Promise<T>;
   readonly inputPaths: InputPaths;
 }
 
@@ -81,7 +81,7 @@ export function createReadMethods(
       assertKnownKeys(options, ['derived', 'isolation'], 'option of get');
       const store = chooseStore(context, options);
       const derived = parseDerivedOption(space, options.derived);
-      return runRead(readCosts.row, async () => {
+      return runRead({ space, kind: 'row', cost: readCosts.row }, async () => {
         const passedRow = { space, values: { id: givenId } };
         const id = inputPaths.rewriteErrorPaths(passedRow, () => parsePassedId(space, givenId));
         const row = await store.read(
@@ -95,14 +95,14 @@ export function createReadMethods(
 
     find: (options: FindOptions = {}) => {
       const cost = readCosts.page + computeFilterArgumentCost(options.filter, space, spaces);
-      return runRead(cost, () => findRows(space, options, context));
+      return runRead({ space, kind: 'page', cost }, () => findRows(space, options, context));
     },
 
     count: (givenFilter: Input = {}, options: ReadOptions = {}) => {
       assertKnownKeys(options, ['isolation'], 'option of count');
       const store = chooseStore(context, options);
       const cost = readCosts.count + computeFilterArgumentCost(givenFilter, space, spaces);
-      return runRead(cost, () => {
+      return runRead({ space, kind: 'count', cost }, () => {
         const filter = parsePassedFilter(space, givenFilter, spaces);
         warnOfPartialCount(operation, { space, store: context.store, getFilter: () => filter });
         return store.read({ kind: 'count', space, filter, mode: leaderMode });
@@ -111,7 +111,7 @@ export function createReadMethods(
 
     groups: (options: GroupsOptions & ReadOptions = {}) => {
       const cost = readCosts.groups + computeFilterArgumentCost(options.filter, space, spaces);
-      return runRead(cost, () => {
+      return runRead({ space, kind: 'groups', cost }, () => {
         const getFilter = () => parsePassedFilter(space, options.filter ?? {}, spaces);
         warnOfPartialCount(operation, { space, store: context.store, getFilter });
         return readGroups(space, options, { spaces, store: chooseStore(context, options) });

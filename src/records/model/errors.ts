@@ -189,56 +189,47 @@ export class UnconfirmedWriteError extends StoreError {
 /** The kind of custom code, on which the advice of an error depends. `each` is a task with that option. */
 export type CodeKind = 'query' | 'mutation' | 'route' | 'task' | 'each';
 
-const enqueueAdvice = '. To count and change many rows, enqueue a task with each and tracked: true';
-const bulkAdvice: Readonly<Record<CodeKind, string>> = {
-  query: '',
-  mutation: enqueueAdvice,
-  route: enqueueAdvice,
-  task: '. To change many rows, give the task the option each',
-  each: '',
-};
-
 interface UnrepeatableRead {
+  /** `scan` means that the result does not fit into one reply. */
   readonly reason: 'shard' | 'engine' | 'scan';
   readonly space: string;
-  readonly max: number;
   /** True if the code has read its own writes, which is verified with any isolation. */
   readonly followsWrites: boolean;
   /** The default is `mutation`. */
   readonly codeKind?: CodeKind | undefined;
 }
 
+const readObstacles = {
+  shard: {
+    cause: 'needs a different shard than its other reads and writes',
+    fix: 'read by the sharding key of its rows',
+  },
+  engine: {
+    cause: 'needs a different storage engine than its other reads and writes',
+    fix: 'use only memtx or only vinyl',
+  },
+  scan: {
+    cause: 'returns too much to be verified',
+    fix: 'narrow the filter, or read fewer rows or groups at a time',
+  },
+};
+
 /**
- * A serializable mutation repeats its reads inside its transaction, to verify that their results are unchanged. This error
- * means that one of the reads cannot be repeated there. Nothing was applied.
+ * The commit of serializable code repeats its reads, to verify that their results are unchanged. This error means that one of the reads
+ * cannot be repeated. Nothing was applied.
  */
 export class ReadNotRepeatableError extends StoreError implements AdvisingError {
   readonly clientMessage: string;
   readonly reason: UnrepeatableRead['reason'];
 
-  constructor({ reason, space, max, followsWrites, codeKind = 'mutation' }: UnrepeatableRead) {
-    const explanations = {
-      shard: {
-        cause: 'needs a different shard than its other reads and writes',
-        fix: 'read by the sharding key of its rows',
-      },
-      engine: {
-        cause: 'needs a different storage engine than its other reads and writes',
-        fix: 'use only memtx or only vinyl',
-      },
-      scan: {
-        cause: `exceeds the limit of ${max} examined rows for all of its reads`,
-        fix: 'narrow the filter, index its fields',
-      },
-    };
-    const { cause, fix } = explanations[reason];
+  constructor({ reason, space, followsWrites, codeKind = 'mutation' }: UnrepeatableRead) {
+    const { cause, fix } = readObstacles[reason];
     const noun = codeKind === 'each' ? 'task' : codeKind;
     const subject = followsWrites ? 'This code reads after it has written' : `This ${noun} is serializable`;
     const problem = `${subject}, but its read of ${space} ${cause}`;
-    const alternative = followsWrites ? 'read before you write, with' : 'declare';
-    const message = `${problem}: ${fix}, or ${alternative} isolation: 'none'`;
-    const canBeBulkAction = reason === 'scan' && !followsWrites;
-    super('NOT_AVAILABLE', canBeBulkAction ? message + bulkAdvice[codeKind] : message, {});
+    const place = followsWrites ? 'make it before the first write, with' : 'give it';
+    const alternative = `. Only if no write depends on this read, ${place} isolation: 'none'`;
+    super('NOT_AVAILABLE', `${problem}: ${fix}${reason === 'scan' ? '' : alternative}`, {});
     this.clientMessage = `${problem}: ${askOperator}`;
     this.reason = reason;
   }

@@ -114,12 +114,18 @@ function listReadIds({ read, use }: SeenRead): readonly Id[] {
 
 function encodeKindAndRequest(read: Read) {
   if (read.kind === 'count' || read.kind === 'groups')
-    return { kind: read.kind, request: buildCountRequest(read) };
+    return { kind: read.kind, request: withoutBudget(buildCountRequest(read)) };
   // A read by id that has a row-level rule or derived fields is sent as a page of one row.
   const isUnrestricted = (read.rule ?? everyRow) === everyRow;
   if (read.kind === 'row' && isUnrestricted && read.viewpoint === undefined)
     return { kind: read.kind, request: Object.assign(buildRequestTarget(read.space), { ids: [read.id] }) };
-  return { kind: 'page', request: buildPageRequest(read.kind === 'row' ? toPageRead(read) : read) };
+  const page = read.kind === 'row' ? toPageRead(read) : read;
+  return { kind: 'page', request: withoutBudget(buildPageRequest(page)) };
+}
+
+function withoutBudget<Request extends { budget?: number }>(request: Request): Request {
+  delete request.budget;
+  return request;
 }
 
 /** A longer string is sent as its hash, so that a commit does not grow with the texts that were read. */

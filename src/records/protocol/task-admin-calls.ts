@@ -35,6 +35,7 @@ export interface AdminArguments {
     readonly args: string;
     readonly has_each: boolean;
     readonly is_schedule: boolean;
+    readonly skips_tasks: boolean;
   };
   watch: { readonly id: string };
   find_unrecorded: { readonly hash: string | null; readonly spaces: readonly string[] };

@@ -226,7 +226,7 @@ function encodeTransaction(
 
 /** Longer subjects are truncated, because the change log stores the subject with each changed row. The `sub` of any accepted token fits. */
 export const maxSubjectLength = 256;
-/** In place of the depth of a task: records/tasks/change_tasks.lua. */
+/** In place of the depth of a task: records/tasks/queue.lua. */
 const skippedDepth = -1;
 
 function encodeAuthor(write: Write, { subject, operation, skipsTasks }: Author): WriteRequest['author'] {

@@ -33,11 +33,13 @@ export const repeatableMode: ReadMode = { ...leaderMode, hasDigests: true };
 const linearizableMode: ReadMode = { ...leaderMode, assurance: 'linearizable' };
 
 /**
- * True if a list in this mode must fit one call, or one transaction that repeats it. Such a list has a budget of examined rows. Any other
- * list is limited by its deadline, and by its caller's share of the node's time.
+ * True if a list in this mode must fit one call. Such a list has a budget of examined rows. Any other list is limited by its deadline,
+ * and by its caller's share of the node's time.
  */
-export const isBudgeted = ({ assurance, hasDigests }: ReadMode): boolean =>
-  hasDigests === true || assurance === 'linearizable';
+export const isBudgeted = ({ assurance }: ReadMode): boolean => assurance === 'linearizable';
+
+/** True if a node must answer each list in this mode by itself: for its budget, or because a commit repeats that list. */
+export const needsSingleLists = (mode: ReadMode): boolean => mode.hasDigests === true || isBudgeted(mode);
 
 const maxStampedModes = 1_000;
 const stampedModes = new Map<string, ReadMode>();

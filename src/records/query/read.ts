@@ -161,9 +161,6 @@ export interface RowReadable<Found extends Row = Row> {
   read<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults<Found>[Kind]>;
 }
 
-/** The number of rows that all reads of one write may examine: write/repeated_reads.lua. */
-export const maxRepeatedRows = 10_000;
-
 /** A read within a transaction. */
 export interface PlacedRead {
   readonly read: Read;

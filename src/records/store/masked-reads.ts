@@ -2,6 +2,7 @@ import type { SpaceField } from '../model/space.js';
 import { intersectFilters, uniteFilters } from '../query/filter.js';
 import { listGroupingFields } from '../query/grouping.js';
 import { getPrimaryKeyOrder } from '../query/order.js';
+import { needsSingleLists } from '../query/read-mode.js';
 import type { Read, ReadResults, RowReadable, SharedMoment } from '../query/read.js';
 
 /*
@@ -21,9 +22,8 @@ export function splitMaskedRead(
   read: Read,
   source: RowReadable,
 ): Promise<ReadResults['page' | 'groups']> | null {
-  const isOneSnapshot = read.mode.assurance === 'linearizable' || read.mode.hasDigests;
   // The indexes of another program can have another order than the declaration.
-  if (isOneSnapshot || read.parent !== undefined || read.space.isExisting) return null;
+  if (needsSingleLists(read.mode) || read.parent !== undefined || read.space.isExisting) return null;
 
   if (read.kind === 'groups') {
     const fields = listGroupingFields(read.grouping);

@@ -1,7 +1,7 @@
 import { noteWait } from '../../base/queues.js';
 import { CancelledError, ClusterUnavailableError, OverloadedError } from '../../replicaset/errors.js';
 import { ReadNotRepeatableError, ScanUnfinishedError } from '../model/errors.js';
-import { maxRepeatedRows, readCosts, type Read, type ReadKind, type ReadResults } from '../query/read.js';
+import { readCosts, type Read, type ReadKind, type ReadResults } from '../query/read.js';
 import type { ReadMeter, StoreOperation } from './operation.js';
 import type { StoreServices } from './store-services.js';
 import type { DryRunSender } from './writer.js';
@@ -93,9 +93,9 @@ function meterDryRuns(send: DryRunSender, meter: ReadMeter): DryRunSender {
     if (reads.length > 0 && meter.error !== null) throw meter.error;
 
     const reply = await send(write, permissions, options);
-    if (reply instanceof ReadNotRepeatableError) meter.addExamined(maxRepeatedRows);
     if (reply instanceof Error) return reply;
-    for (const { examined } of reply.answers) meter.addExamined(examined);
+    for (const [index, { examined }] of reply.answers.entries())
+      meter.addExamined(examined, reads[index]?.read);
     return reply;
   };
 }

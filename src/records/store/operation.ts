@@ -15,14 +15,26 @@ export interface ReadMeter {
   readonly isEnforced: boolean;
   /** Once set, no further request is sent, not even for the rest of a scan. */
   readonly error: Error | null;
-  addExamined(rows: number): void;
+  /** `read` has examined the rows, alone or together with reads that differ only in their parent or id. */
+  addExamined(rows: number, read?: Read): void;
 }
 
 /** The rows that custom code has read so far. */
 export interface RowTotals {
-  examined: number;
-  returned: number;
+  readonly examined: RowCounts;
+  readonly returned: RowCounts;
 }
+
+export interface RowCounts {
+  total: number;
+  /** By a description of the reads. */
+  readonly byReads: Map<string, number>;
+}
+
+export const createRowTotals = (): RowTotals => ({
+  examined: { total: 0, byReads: new Map() },
+  returned: { total: 0, byReads: new Map() },
+});
 
 /** The deadline, limits and observers of one GraphQL operation. All reads of the operation share this object. */
 export interface StoreOperation extends ReplicaSetRequestOptions {

@@ -86,9 +86,7 @@ export function buildCountStepRequest(read: Read<'count' | 'groups'>, step: Read
 }
 
 function applyStep(request: Editable<NodeListRequest>, step: ReadStep, mode: ReadMode): void {
-  // The budget is the number of rows that the node may still examine for this read.
   if (step.omitsBudget || !isBudgeted(mode)) delete request.budget;
-  if (request.budget !== undefined) request.budget = Math.max(0, request.budget - (step.examined ?? 0));
   if (step.after !== undefined) request.after = step.after;
   if (step.moment !== undefined) request.moment = step.moment.token;
   if (step.holdSeconds !== undefined) request.hold = step.holdSeconds;

@@ -63,7 +63,7 @@ export class ReadTally implements ExaminedRowsTally, ObservedRead {
     this.#missingIndex ??= missingIndex;
     if (plan !== undefined && rows >= (this.#plan?.rows ?? 0)) this.#plan = { text: plan, rows };
     this.#operation.observer?.reportExamined(name, rows);
-    this.#operation.meter?.addExamined(rows);
+    this.#operation.meter?.addExamined(rows, this.#read);
   }
 
   describe(): ReadDescription {
@@ -87,7 +87,7 @@ export class ReadTally implements ExaminedRowsTally, ObservedRead {
 }
 
 /** Lists the fields and operators of a filter without their operands, such as `salary gte` or `authors.name eq`. */
-function describeConditions(filter: RowFilter): readonly string[] {
+export function describeConditions(filter: RowFilter): readonly string[] {
   const { $and = [], $or = [], $not = everyRow, $related = [], $search, ...fields } = filter;
   const descriptions: string[] = [];
 

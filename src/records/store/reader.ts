@@ -12,7 +12,7 @@ import {
   type ChangeLogPositions,
 } from '../query/position.js';
 import { withOrderFields } from '../query/projection.js';
-import { isBudgeted, type ReadMode } from '../query/read-mode.js';
+import { needsSingleLists, type ReadMode } from '../query/read-mode.js';
 import { toPageRead, selectsNoRows, type Read, type ReadKind, type ReadResults } from '../query/read.js';
 import { completeGroups, groupsPerSlice, mergePartialGroups } from './groups.js';
 import { Join } from './joins/join.js';
@@ -129,9 +129,9 @@ export class Reader {
     return result;
   }
 
-  /** True if a row with relations in its rule, or with derived fields, must be read as a page. Only a list has a budget. */
+  /** True if a row with relations in its rule, or with derived fields, must be read as a page. */
   #readsOnlyPlainRowsById(mode: ReadMode): boolean {
-    return isBudgeted(mode) || this.#cluster.isSelectOnly === true;
+    return needsSingleLists(mode) || this.#cluster.isSelectOnly === true;
   }
 
   #findRow(read: Read<'row'>, step: ReadStep, operation: StoreOperation): Promise<Row | null> {

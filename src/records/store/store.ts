@@ -51,7 +51,13 @@ import {
   type MaskedWritten,
 } from './masks.js';
 import { meterOperation, meterServices } from './metered-reads.js';
-import { withoutMoment, type ReadMeter, type RowTotals, type StoreOperation } from './operation.js';
+import {
+  createRowTotals,
+  withoutMoment,
+  type ReadMeter,
+  type RowTotals,
+  type StoreOperation,
+} from './operation.js';
 import { PrivateFields, type CodeAccess } from './private-fields.js';
 import { runAtOneMoment } from './query-moment.js';
 import type { StoreCluster } from './reader.js';
@@ -199,7 +205,7 @@ export class Store {
 
   /** Returns the same counters to all custom code of this operation. */
   shareRowTotals(): RowTotals {
-    this.#operation.rowTotals ??= { examined: 0, returned: 0 };
+    this.#operation.rowTotals ??= createRowTotals();
     return this.#operation.rowTotals;
   }
 

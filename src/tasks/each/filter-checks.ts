@@ -12,7 +12,7 @@ import {
   type RowFilter,
 } from '../../records/query/filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
-import { maxRepeatedRows, type Read, type SeenRead } from '../../records/query/read.js';
+import { type Read, type SeenRead } from '../../records/query/read.js';
 import { NodeReach } from '../../records/store/joins/reach.js';
 
 /*
@@ -75,7 +75,7 @@ export function findCheckObstacle(error: unknown, checks: readonly FilterCheck[]
 }
 
 const obstacleTexts: Readonly<Record<Obstacle, string>> = {
-  scan: `examine more than ${maxRepeatedRows} rows`,
+  scan: 'read so many rows',
   shard: 'read another shard',
   engine: 'read both memtx and vinyl',
 };

@@ -33,7 +33,6 @@ import * as writeCalls from '../../../src/records/protocol/writes.js';
 import { maxGroupKeys } from '../../../src/records/query/grouping.js';
 import { maxKeyLength } from '../../../src/records/query/idempotency-keys.js';
 import { codeLimits, filterLimits } from '../../../src/records/query/parse-filter.js';
-import { maxRepeatedRows } from '../../../src/records/query/read.js';
 import { maxClaimValues } from '../../../src/records/query/rule-filter.js';
 import { maxMutationBytes } from '../../../src/records/query/write-size.js';
 import { maxSequenceSteps } from '../../../src/records/query/write.js';
@@ -170,7 +169,6 @@ const relations: Readonly<Record<string, readonly Relation[]>> = {
     ['the rows of a batch of an import', importBatches.maxRows, '<=', node('write/steps', 'MAX_ROWS')],
     ['the bytes of a write', maxMutationBytes, '=', node('storage/outcomes', 'MAX_BYTES')],
     ['an idempotency key', maxKeyLength, '<=', node('storage/outcomes', 'MAX_KEY_BYTES')],
-    ['the rows that the reads of a write examine', maxRepeatedRows, '=', node('write/repeated_reads', 'MAX_ROWS')],
     ['the failed keys of a call', maxKeysPerList, '<=', node('write/failed_keys', 'MAX_KEYS_PER_LIST')],
     ['the reads of a call', maxReadsPerCall, '<=', node('read/batches', 'MAX_READS')],
     ['the ids of a read', maxIdsPerCall, '<=', node('read/queries', 'MAX_IDS')],

@@ -99,18 +99,26 @@ describe('without a declared cost', () => {
     expect(result).toEqual([1_000, times(10, () => 50)]);
   });
 
-  test('a serializable mutation makes no more reads than its commit may repeat', async () => {
-    const result = await run((db) => Promise.all(times(10_001, () => db.teams.get(1))));
-    expect(result).toMatch(/^LIMIT_EXCEEDED: .* 10000 rows at most/);
+  test('a serializable mutation makes as many reads as a query', async () => {
+    const getRows: Code = async (db) =>
+      (await Promise.all(times(20_000, (index) => db.employees.get(index)))).length;
+    expect(await run(getRows)).toBe(20_000);
   });
 
-  test('scans of uncommitted rows stop at the limit of a transaction', async () => {
+  test('a loop that starts a million reads ends at the limit', async () => {
+    let started = 0;
+    const result = await run((db) => Promise.all(times(1_000_000, () => db.teams.get(++started))));
+    expect(result).toMatch(/^LIMIT_EXCEEDED: .* more than 50000 rows/);
+    expect(started).toBe(50_001);
+  });
+
+  test('scans of uncommitted rows stop at the limit of examined rows', async () => {
     const result = await run(async ({ employees }) => {
       await employees.update(1, { name: 'Renamed' });
       const scanning = times(3_000, (index) => employees.count(unknownName(index)));
       await Promise.all(scanning);
     }, 'unisolated');
-    expect(result).toContain('10000 examined rows');
+    expect(result).toMatch(/^LIMIT_EXCEEDED: .* examine more than 1000000 rows/);
   });
 
   test('thousands of concurrent scans stop at the limit of examined rows', async () => {

@@ -98,7 +98,7 @@ async function importUsers(count: number) {
 
 /** Lua: makes 500 changes as with `--skip-tasks`. They count in a backlog, but take no time when the task catches up. */
 const makeSkippedChanges = `local recorder = require('records.changes.recorder')
-  local transaction = recorder.begin({'test', 'fill', require('records.tasks.change_tasks').SKIPPED_DEPTH})
+  local transaction = recorder.begin({'test', 'fill', require('records.tasks.queue').SKIPPED_DEPTH})
   for id = 1000001, 1000250 do
     box.space.users:insert({id})
     box.space.users:delete(id)

@@ -27,12 +27,18 @@ const spaces = {
   },
 };
 const operations = `
-import { task } from 'employee-gateway';
+import { t, task } from 'employee-gateway';
 ${probeSource}
 export const welcome = task({ on: { space: 'users', kinds: ['ADDED'] }, writes: ['users', 'mails'] }, async ({ after }, db, run) => {
   await probe('welcome', after, run);
   db.users.update(after.id, { isWelcomed: true });
   db.mails.add({ userId: after.id });
+});
+export const signUp = task({ args: { id: t.id }, writes: ['users'] }, ({ id }, db) => void db.users.add({ id, name: 'Later' }));
+export const backfill = task({ args: { id: t.id }, writes: ['users'], retryForMs: 0 }, async ({ id }, db, run) => {
+  await probe('backfill', { id }, run);
+  db.users.add({ id, name: 'Filled' });
+  signUp.enqueue(db, { id: id + 1 });
 });
 export const onOrder = task({ on: { space: 'orders' } }, (change, _db, run) => probe('onOrder', JSON.parse(JSON.stringify(change)), run));
 `;
@@ -106,6 +112,19 @@ test('an import and an undo cause no tasks with --skip-tasks', async () => {
   expect((await command(`${undo} --skip-tasks --apply`)).output).toContain('Put back 1 row');
   await mutate('addUser', 'id: 4, name: "Dan"');
   expect(await listInputs('welcome')).toMatchObject([{ id: 4 }]);
+});
+
+test('tasks run causes no tasks with --skip-tasks, also in a retry and in the tasks that it enqueues', async () => {
+  probe.behave = ({ attempt, input }) =>
+    input['id'] === 510 && attempt === 1 && Promise.reject(new Error('Busy'));
+  const skipped = await command('tasks run backfill --args {"id":500} --skip-tasks');
+  expect(skipped.output).toMatch(/^Skips the tasks of welcome$[^]+^Finished backfill$/m);
+  expect((await command('tasks run backfill --args {"id":510} --skip-tasks')).output).toContain('has failed');
+  await command('tasks retry --kind backfill');
+  expect((await command('tasks run backfill --args {"id":520}')).output).toContain('add --skip-tasks');
+
+  await waitFor('all users exist', () => lua(`return box.space.users:count(500, {iterator = 'GE'}) == 6`));
+  expect(await listInputs('welcome')).toMatchObject([{ id: 520 }, { id: 521 }]);
 });
 
 test('an undo leaves rows alone that would expire at once, unless expiry is paused', async () => {

@@ -185,20 +185,16 @@ test('beside any writers, a row is written only while it matches, and always if 
   await fc.assert(property, { numRuns: 40 });
 });
 
-test('a row whose check exceeds the limit is written with a warning, and the other rows are still checked', async () => {
+test('a row is checked although its check examines more rows than a transaction can repeat', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   await insertRows(cluster(), { space: 'items', first: 100, last: 10_600, row: '{id, 2, 0}' });
-  const filter = { total: { eq: 0 } };
   probe.behave = ({ input }) => input['id'] === 4 && fillCart(3);
-  await runToEnd(filter, 'none');
+  await runToEnd({ total: { eq: 0 } }, 'none');
   expect(await listIds('visits')).toEqual(cartIds.filter((id) => id !== 3));
 
   await write([{ space: 'visits', id: 2 }]);
-  probe.behave = ({ attempt }) => attempt === 1 && Promise.reject(new Error('Busy'));
-  await runToEnd({ ...filter, id: { eq: 2 } }, 'none');
-  await retryFailed();
-  expect(await listIds('visits')).toContain(2);
-  expect(warn.mock.calls).toEqual([
-    [expect.stringMatching(/visit can write a row that no longer matches.*10000/)],
-  ]);
+  probe.behave = ({ input }) => input['id'] === 2 && fillCart(2);
+  await runToEnd({ total: { eq: 0 }, id: { eq: 2 } }, 'none');
+  expect(await listIds('visits')).not.toContain(2);
+  expect(warn).not.toHaveBeenCalled();
 });

@@ -140,7 +140,7 @@ test('the repetitions end, and leave the key unused', async () => {
   expect([await call(mutation), await call(mutation)]).toEqual([-101, -101]);
 });
 
-test('a read that is too long fails the mutation, unless it declares no isolation', async () => {
+test('a mutation scans more rows than its transaction can repeat', async () => {
   const fill = `
     for first = 1000, 11500, 500 do
         box.begin()
@@ -148,11 +148,8 @@ test('a read that is too long fails the mutation, unless it declares no isolatio
         require('replicaset.leadership').commit()
     end`;
   await cluster().evaluate(await cluster().waitForLeader(), fill);
-  await expect(gateways[0].ask('mutation { byScan(author: "cy") }')).rejects.toMatchObject({
-    message: expect.stringMatching(/read of drafts exceeds the limit of \d+ examined rows.*ask the operator/),
-    extensions: { code: 'NOT_AVAILABLE' },
-  });
-  expect(await call('unchecked(author: "cy")')).toBe(1);
+  expect(await call('byScan(author: "cy")')).toBe(1);
+  expect(await call('unchecked(author: "cy")')).toBe(2);
 });
 
 test('reads and writes in vinyl are checked, but not together with memtx', async () => {

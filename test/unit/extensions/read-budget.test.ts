@@ -1,6 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { ReadBudget } from '../../../src/extensions/database/read-budget.js';
 
+const findFor = (cost: number) => ({ space: { name: 'notes' }, kind: 'page', cost }) as const;
+
 test.each([
   ['Query', 200, 1_000_000],
   ['Field', 200, 1_000_000],
@@ -8,14 +10,15 @@ test.each([
   ['Task', 2_000, 10_000_000],
 ] as const)('a %s reads any number of rows for a cost of %d, and then stops', async (root, cost, max) => {
   const budget = new ReadBudget({ root, name: 'report' });
-  const rows = await budget.run(cost, async () => {
+  const rows = await budget.run(findFor(cost), async () => {
     budget.addExamined(1e9);
     return Array.from({ length: 300_000 });
   });
   expect(rows.length).toBe(300_000);
 
   const start = vi.fn<() => Promise<null>>();
-  await expect(budget.run(1, start)).rejects.toMatchObject({ extensions: { limit: 'examinedRows', max } });
+  const extensions = expect.objectContaining({ limit: 'examinedRows', max });
+  expect(() => budget.run(findFor(1), start)).toThrow(expect.objectContaining({ extensions }));
   expect(start).not.toHaveBeenCalled();
 });
 
@@ -25,7 +28,7 @@ test.each([
 ])('a task can have $max $limit, and not ten times as many', async ({ limit, max }) => {
   async function read(rowCount: number) {
     const budget = new ReadBudget({ root: 'Task', name: 'report' });
-    return budget.run(2_001, async () => {
+    return budget.run(findFor(2_001), async () => {
       if (limit === 'returnedRows') return Array.from({ length: rowCount });
       budget.addExamined(rowCount);
       return [];
@@ -37,9 +40,9 @@ test.each([
 
 test('reads that find nothing are limited too', async () => {
   const budget = new ReadBudget({ root: 'Query', name: 'report' });
-  const findNothing = () => budget.run(10, async () => []);
+  const findNothing = () => budget.run(findFor(10), async () => []);
   await Promise.all(Array.from({ length: 50_000 }, findNothing));
-  await expect(findNothing()).rejects.toMatchObject({ extensions: { limit: 'returnedRows' } });
+  expect(findNothing).toThrow(/more than 50000 rows.*Most are returned by db.notes.find \(50001 rows\)/);
 });
 
 test.each([
@@ -50,5 +53,7 @@ test.each([
   [{ root: 'Task', each: {} }, 'aggregate with groups, or declare a cost'],
 ] as const)('%j is advised to %s', async (owner, advice) => {
   const budget = new ReadBudget({ name: 'report', ...owner });
-  await expect(budget.run(2_001, async () => Array.from({ length: 200_001 }))).rejects.toThrow(advice);
+  await expect(budget.run(findFor(2_001), async () => Array.from({ length: 200_001 }))).rejects.toThrow(
+    advice,
+  );
 });

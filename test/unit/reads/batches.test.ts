@@ -224,7 +224,7 @@ test.each([{ results: [] }, { results: [1, 2] }, { results: ['x'] }])(
 );
 
 test.each([repeatableMode, { ...leaderMode, assurance: 'linearizable' } as const])(
-  'with %j, each list is a read of its own, and only such a list has a budget',
+  'with %j, each list is a read of its own, and only a linearizable list has a budget',
   async (mode) => {
     const expensive = { ...count(1), filter: { id: { ne: 1 } } };
     await readAll(as('ann'), [expensive]);
@@ -234,7 +234,8 @@ test.each([repeatableMode, { ...leaderMode, assurance: 'linearizable' } as const
     );
     const [[usual] = [], ...others] = listSent();
     expect(usual).not.toHaveProperty('budget');
-    expect(others).toMatchObject([[{ kind: 'page' }, { kind: 'page' }, { budget: 12_000 }]]);
+    expect(others).toMatchObject([[{ kind: 'page' }, { kind: 'page' }, { kind: 'count' }]]);
+    expect(others.flat().map((read) => 'budget' in read)).toEqual([false, false, mode !== repeatableMode]);
     expect(others.flat().filter((read) => 'each' in read)).toEqual([]);
   },
 );

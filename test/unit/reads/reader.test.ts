@@ -277,23 +277,3 @@ test.each<[string, Reply]>([
   respondWith(reply);
   await expect(scan()).rejects.toThrow(/^[^\d]+$/);
 });
-
-test.each([
-  ['list', [], (filter: RowFilter) => scan({ filter }, repeatableMode)],
-  ['count', 0, (filter: RowFilter) => countOf(filter, repeatableMode)],
-])(
-  'a %s with digests passes on the rest of its budget, until the node refuses it',
-  async (_, result, read) => {
-    respondWith(
-      replyOf({ results: [result], scanned_to: [5], examined: 700, spent: 500 }),
-      replyOf({ results: [], too_expensive: { space: 'things', fields: ['colour'], can_index: false } }),
-    );
-    await expect(read({ colour: { ne: 'red', contains: 'e' } })).rejects.toThrow(
-      'no index can serve it on colour',
-    );
-    expect(replicaSet.calls).toMatchObject([
-      { reads: [{ budget: 12_000 }] },
-      { reads: [{ budget: 11_500 }] },
-    ]);
-  },
-);

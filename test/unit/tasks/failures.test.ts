@@ -30,7 +30,7 @@ test.each([
   [new TooManyDependentsError('dependentRows', 1), 500],
   [new BytesExceededError('responseBytes', 1), 500],
   [createReadLimitError({ problem: 'Too costly', advice: 'read less', limit: 'readCost', max: 5 }), 500],
-  [new ReadNotRepeatableError({ reason: 'scan', space: 'users', max: 1, followsWrites: false }), 500],
+  [new ReadNotRepeatableError({ reason: 'scan', space: 'users', followsWrites: false }), 500],
   [new FilterTooExpensiveError({ space: 'users', fields: [], can_index: false, is_order: false }), 500],
   [new TaskQueueFullError('send'), 500],
   [createError({ message: 'The rate limit of another service', code: 'LIMIT_EXCEEDED' }), 500],

@@ -45,7 +45,7 @@ test.each([
 });
 
 test('the refusal of a long serializable count names tracked tasks', () => {
-  const error = new ReadNotRepeatableError({ reason: 'scan', space: 'notes', max: 10, followsWrites: false });
+  const error = new ReadNotRepeatableError({ reason: 'scan', space: 'notes', followsWrites: false });
   expect(error.message).toContain('enqueue a task with each and tracked: true');
 });
 

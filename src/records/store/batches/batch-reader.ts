@@ -1,7 +1,7 @@
 import { CancelledError } from '../../../replicaset/errors.js';
 import type { RepliesByKind } from '../../protocol/read-replies.js';
 import { fullBudget } from '../../protocol/reads.js';
-import { isBudgeted, type ReadMode } from '../../query/read-mode.js';
+import { needsSingleLists, type ReadMode } from '../../query/read-mode.js';
 import type { Read, ReadKind } from '../../query/read.js';
 import { findParent } from '../alike-reads.js';
 import type { StoreOperation } from '../operation.js';
@@ -64,7 +64,7 @@ export class BatchReader {
    */
   #standsAlone(read: Read, step: ReadStep): boolean {
     if (read.parent === undefined) return false;
-    return isBudgeted(read.mode) || step.merge !== undefined || this.#scope.isSelectOnly;
+    return needsSingleLists(read.mode) || step.merge !== undefined || this.#scope.isSelectOnly;
   }
 
   #add(lookup: Lookup, step: ReadStep, operation: StoreOperation): void {

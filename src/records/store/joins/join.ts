@@ -2,7 +2,7 @@ import { NotAvailableError } from '../../../replicaset/errors.js';
 import { TooManyRelatedRowsError } from '../../model/errors.js';
 import type { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
-import { createCompoundFilter, everyRow, type RelationFilter } from '../../query/filter.js';
+import { everyRow, type RelationFilter } from '../../query/filter.js';
 import { listGroupingFields } from '../../query/grouping.js';
 import { chooseProjection, type Projection } from '../../query/projection.js';
 import type { ReadMode } from '../../query/read-mode.js';
@@ -15,7 +15,6 @@ import {
 } from '../../query/read.js';
 import { maxListLength } from '../../values/filter-operators.js';
 import type { StoredValue } from '../../values/stored-value.js';
-import { findParent } from '../alike-reads.js';
 import { withTestedFields } from '../tested-fields.js';
 import { groupRows } from '../groups.js';
 import type { TextJudge } from '../text-judge.js';
@@ -44,17 +43,6 @@ export interface JoinScope {
   ) => Promise<ReadResults[Kind]>;
   readonly operation: StoreOperation;
   readonly mode: ReadMode;
-}
-
-/**
- * Makes sure that a read has a budget: a limit on the rows that a node may examine. A read with digests gets a budget only
- * with a complex filter, and a filter can look simple once its relations were replaced by values. Any filter with `$and`
- * counts as complex, so this adds an empty `$and`.
- */
-function withBudget<T extends ReadSelection>(read: T): T {
-  const filter = createCompoundFilter({ $and: read.filter.$and ?? [] }, { ...read.filter });
-  const parent = findParent(read);
-  return { ...read, filter, parent: parent === null ? undefined : { ...parent, filter } };
 }
 
 /** Five rows for each value of a lookup, which is enough for most lists of children. */
@@ -139,10 +127,7 @@ export class Join {
     if (singleRead === undefined) return groups;
 
     // An aggregation cannot continue at a cursor. The nodes aggregate all rows again, so the groups so far are dropped.
-    return this.#scope.read(
-      withBudget({ ...read, filter: singleRead.filter, rule: singleRead.rule }),
-      operation,
-    );
+    return this.#scope.read({ ...read, filter: singleRead.filter, rule: singleRead.rule }, operation);
   }
 
   /**
@@ -279,7 +264,7 @@ export class Join {
     const { read, operation } = this.#scope;
     const countLookup = (values: readonly StoredValue[]): Promise<number> => {
       const { space, filter, rule, mode, parent } = buildRead(values);
-      return read(withBudget<Read<'count'>>({ kind: 'count', space, filter, rule, mode, parent }), operation);
+      return read({ kind: 'count', space, filter, rule, mode, parent }, operation);
     };
 
     let total = 0;
@@ -302,7 +287,7 @@ export class Join {
 
     // Intermediate rows are not kept, so their bytes are counted apart from the size of the response.
     const operation: StoreOperation = { ...this.#scope.operation, bytes: 0 };
-    const page = await this.#scope.read(withBudget(read), operation);
+    const page = await this.#scope.read(read, operation);
 
     this.#rowsReadBySpace.set(space, this.#countRowsRead(space) + page.rows.length);
     if (page.rows.length > 0) this.#bytesPerRow.set(space, (operation.bytes ?? 0) / page.rows.length);

@@ -277,12 +277,10 @@ export class ShardedWrites {
       const secondShardIndexes = this.#groupIndexesByShard(buckets)[1];
       const foreignIndex = secondShardIndexes?.[0] ?? 0;
       const foreignRead = reads[foreignIndex - steps.length]?.read;
-      // `max` is unused for the reason 'shard'.
       if (foreignRead !== undefined)
         return new ReadNotRepeatableError({
           reason: 'shard',
           space: foreignRead.space.name,
-          max: 0,
           followsWrites: hasReadsAfterSteps(write),
           codeKind: getWriteCodeKind(write),
         });

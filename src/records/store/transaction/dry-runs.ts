@@ -50,8 +50,10 @@ function createExistingSpaceError(name: string, codeKind: CodeKind): Error {
 const listIndexes = (from: number, to: number): readonly number[] =>
   Array.from({ length: to - from }, (_, offset) => from + offset);
 
-function getOpenRunState(reply: DryRunReply | null): OpenRunState {
-  if (reply === null) return 'closed';
+function getOpenRunState(reply: DryRunReply | Error | null): OpenRunState {
+  // An open run serves no large read, and the loop will probably make that read again.
+  if (reply instanceof ReadNotRepeatableError) return 'unsupported';
+  if (reply === null || reply instanceof Error) return 'closed';
   if (reply.is_open === undefined) return 'unsupported';
   return reply.is_open ? 'open' : 'closed';
 }
@@ -147,8 +149,9 @@ export class DryRuns {
     const reply = await this.#sendToOpenRun(indexes, { reads, openRun });
     const state = getOpenRunState(reply);
     this.#replays.noteOpenRun(openRun, state);
+    if (reply instanceof ReadNotRepeatableError) return null;
     const followsAllSteps = state === 'open' || openRun.from === 0;
-    if (followsAllSteps) return reply;
+    if (followsAllSteps) return reply instanceof Error ? null : reply;
     // The listener may apply all steps, which would run the triggers of an existing space.
     if (omitted.size === 0) await this.#scope.onLostRun();
     return null;
@@ -156,12 +159,12 @@ export class DryRuns {
 
   /**
    * A run that is already open can draw ids in the same call: for its steps, and for the row that a loop will add next. Resolves to null
-   * if the call is refused, or has used an unusable id.
+   * if the call has used an unusable id.
    */
   async #sendToOpenRun(
     indexes: readonly number[],
     { reads, openRun }: Required<Pick<DryRun, 'reads' | 'openRun'>>,
-  ): Promise<DryRunReply | null> {
+  ): Promise<DryRunReply | Error | null> {
     const isOpen = openRun.from > 0;
     const lacking = isOpen ? this.newIds.listDrawableWith(indexes) : [];
     if (lacking.length === 0 && openRun.to > 0) await this.newIds.drawAll();
@@ -170,7 +173,7 @@ export class DryRuns {
     const idPlaces = newIds.length > 0 && { id_places: lacking.map((index) => indexes.indexOf(index)) };
 
     const reply = await this.#send(indexes, { reads, openRun: { ...idPlaces, ...openRun }, newIds });
-    if (reply instanceof Error) return null;
+    if (reply instanceof Error) return reply;
     const { new_ids: ids, issuer } = reply;
     if (lacking.length > 0) this.newIds.accept(lacking, { ids, issuer });
     if (expectedSpace !== null) this.newIds.keepEarly(expectedSpace, { ids: ids.slice(-1), issuer });

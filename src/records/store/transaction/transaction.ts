@@ -1,4 +1,3 @@
-import { ReadNotRepeatableError } from '../../model/errors.js';
 import type { Id } from '../../model/ids.js';
 import { listPermissionsToReveal, toReadPermission, type Permissions } from '../../model/permissions.js';
 import { readRowId, Row } from '../../model/row.js';
@@ -10,7 +9,6 @@ import { everyRow } from '../../query/filter.js';
 import { leaderMode, repeatableMode } from '../../query/read-mode.js';
 import {
   createRowRead,
-  maxRepeatedRows,
   selectsNoRows,
   type PlacedRead,
   type PredictedRow,
@@ -348,17 +346,8 @@ export class StoreTransaction {
   async #readPage(read: Read<'page'>, stepCount: number): Promise<ReadResults['page']> {
     const { space, offset } = read;
     const needsDryRun = this.#pending.canChangeList(read, stepCount);
-    if (offset !== undefined && (needsDryRun || this.#options.isSerializable)) {
-      if (offset > maxRepeatedRows)
-        throw new ReadNotRepeatableError({
-          reason: 'scan',
-          space: space.name,
-          max: maxRepeatedRows,
-          followsWrites: needsDryRun,
-          codeKind: this.#options.codeKind,
-        });
+    if (offset !== undefined && (needsDryRun || this.#options.isSerializable))
       return skipRows(read, (fromStart) => this.#readPage(fromStart, stepCount), {});
-    }
     if (needsDryRun)
       return this.#readInDryRun({ read, stepCount }, () => this.#pending.chooseForList(read, stepCount));
 

@@ -729,7 +729,7 @@ describe('custom code', alsoOnTarantool2, () => {
       return db.memberships.count({ clubId: { eq: id }, ...filter });
     });
 
-  test('reads its writes among many rows by an index, and is told when it scans too many', async () => {
+  test('reads its writes among many rows by an index, and by a scan', async () => {
     await insertRows(cluster(), {
       space: 'memberships',
       first: 1_000_000,
@@ -737,8 +737,6 @@ describe('custom code', alsoOnTarantool2, () => {
       row: `{1, tostring(id)}`,
     });
     expect(await countAfterJoining({})).toBe(1);
-    expect(await countAfterJoining({ clubId: { gte: 1 }, login: { contains: 'n' } })).toMatch(
-      /reads after it has written.+10000 examined rows/,
-    );
+    expect(await countAfterJoining({ clubId: { gte: 1 }, login: { contains: 'n' } })).toBeGreaterThan(0);
   });
 });

@@ -40,10 +40,10 @@ export const customCodeStories: readonly Story[] = [
     isLargeRead: true,
   },
   {
-    stated: 'The same number of rows applies to all reads',
+    stated: 'rows and groups that the reads return',
     variant: 'a mutation',
-    max: 10_000,
-    farAbove: 50_000,
+    max: 50_000,
+    farAbove: 1_000_000,
     request: (size) =>
       graphql(`mutation { getPointsAndWriteNote(size: ${size}, body: "${fillingText(1)}") }`),
     outcome: (size) => ({ data: { getPointsAndWriteNote: size } }),
@@ -53,7 +53,8 @@ export const customCodeStories: readonly Story[] = [
       count: 1,
       values: { body: fillingText(1) },
     }),
-    refusal: exceeded('examinedRows', 10_000),
+    refusal: exceeded('returnedRows', 50_000),
+    isLargeRead: true,
   },
   {
     stated: 'The run fails when it exceeds the budget',

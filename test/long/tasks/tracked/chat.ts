@@ -78,16 +78,6 @@ export const delegateSelection = starting(delegateEach);
 const refuse = () => { throw new OperationError('NO_SUMMARY', 'No summary'); };
 export const removeEachAndFail = task({ ...caller, args, each, writes: ['messages'], retryForMs: 3_600_000, onDone: refuse }, removeRow);
 export const removeAndFail = starting(removeEachAndFail);
-
-const countOften = async (_input, db) => {
-  for (let id = 0; id < 6; id++) await db.messages.count({ id: { ne: id }, isPinned: { eq: false } });
-  db.notices.add({ text: 'counted' });
-};
-const counting = { ...caller, args, writes: ['notices'], isolation: 'serializable', retryForMs: 0 };
-export const countForEach = task({ ...counting, each }, countOften);
-export const startCountForEach = starting(countForEach);
-export const countOnce = task(counting, countOften);
-export const startCountOnce = starting(countOnce);
 `;
 
 const statusSchema = z.object({

@@ -184,22 +184,6 @@ describe('the status', () => {
   });
 });
 
-test.each([
-  ['startCountForEach', /This task is serializable.*declare isolation: 'none'$/],
-  ['startCountOnce', /This task is serializable.*give the task the option each$/],
-])('the task of %s gets advice that applies if it reads too many rows', async (mutation, advice) => {
-  await addMessages(1, 2_000);
-  await start(ann, `${mutation}(filter: { id: { eq: 1 } })`);
-  const message = await waitFor('a task has failed', () =>
-    lua(`
-      for _, task in box.space['records.tasks']:pairs() do
-        if task.state == 'failed' then return task.failure.message end
-      end
-      return false`),
-  );
-  expect(message).toMatch(advice);
-});
-
 describe('rows that a rule refuses', () => {
   test('share the commits of the written rows', async () => {
     await addMessages(1, 400, 'id % 2 == 0');

@@ -11,7 +11,7 @@ local statement_triggers = {
 -- A statement without either row has changed rows that it does not tell, as delete_range() does.
 ---@alias StatementObserver fun(space_id: integer, previous: Tuple?, row: Tuple?)
 
----@type table<integer, {space: table, handler: function}> By the id of the space, on Tarantool 2.6.
+---@type table<string, {space: table, handler: function}> By the name of the trigger and the id of the space, on Tarantool 2.6.
 local attached = {}
 
 local function name_event(space_id)
@@ -19,32 +19,37 @@ local function name_event(space_id)
 end
 
 ---@param space_id integer
-function statement_triggers.remove(space_id)
+---@param name string? The default is NAME.
+function statement_triggers.remove(space_id, name)
+    name = name or statement_triggers.NAME
     if has_events then
-        trigger.del(name_event(space_id), statement_triggers.NAME)
+        trigger.del(name_event(space_id), name)
         return
     end
-    local known = attached[space_id]
-    attached[space_id] = nil
+    local key = name .. ' ' .. space_id
+    local known = attached[key]
+    attached[key] = nil
     -- A dropped space has taken its triggers along.
     if known ~= nil and known.space == box.space[space_id] then
         known.space:on_replace(nil, known.handler)
     end
 end
 
---- Replaces the observer of a space.
+--- Replaces the observer of a space that has this name.
 ---@param space_id integer
 ---@param observe StatementObserver
-function statement_triggers.set(space_id, observe)
+---@param name string? The default is NAME.
+function statement_triggers.set(space_id, observe, name)
+    name = name or statement_triggers.NAME
     local function handler(previous, row)
         observe(space_id, previous, row)
     end
     if has_events then
-        trigger.set(name_event(space_id), statement_triggers.NAME, handler)
+        trigger.set(name_event(space_id), name, handler)
         return
     end
-    statement_triggers.remove(space_id)
-    attached[space_id] = {space = box.space[space_id], handler = handler}
+    statement_triggers.remove(space_id, name)
+    attached[name .. ' ' .. space_id] = {space = box.space[space_id], handler = handler}
     box.space[space_id]:on_replace(handler)
 end
 

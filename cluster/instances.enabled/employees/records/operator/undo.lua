@@ -5,7 +5,6 @@ local authors = require('records.values.authors')
 local backlogs = require('records.tasks.backlogs')
 local binding = require('records.catalog.binding')
 local buckets = require('records.catalog.buckets')
-local change_tasks = require('records.tasks.change_tasks')
 local constraints = require('records.write.constraints')
 local dependents = require('records.write.dependents')
 local fiber = require('fiber')
@@ -23,6 +22,7 @@ local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
 local steps = require('records.operator.steps')
 local targets = require('records.write.targets')
+local task_queue = require('records.tasks.queue')
 local undo_rows = require('records.operator.undo_rows')
 local write_gate = require('records.storage.write_gate')
 local write_pause = require('records.storage.write_pause')
@@ -406,7 +406,7 @@ local function restore_rows(request, placement)
     end
 
     -- The change log shows the first two as the subject and the operation of each change.
-    local author = {box.session.user(), 'undo', request.skips_tasks and change_tasks.SKIPPED_DEPTH or nil}
+    local author = {box.session.user(), 'undo', request.skips_tasks and task_queue.SKIPPED_DEPTH or nil}
     hold_groups(items)
     -- The loop ends, because each failed transaction rejects at least one more item, and no item is readmitted twice.
     while not try_transaction(items, author, request, placement) do

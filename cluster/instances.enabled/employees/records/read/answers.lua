@@ -40,6 +40,7 @@ local answers = {}
 ---@field digests string[]? See read/digested_rows.lua.
 ---@field exceeded 'rows'|'bytes'|nil The limit of a bounded read that has ended it.
 ---@field max integer? The value of that limit.
+---@field is_timed_out boolean?
 ---@field is_slowed boolean? Set with `exceeded`: see `Meter`.
 ---@field seconds number? The time that the read has taken. Set by the call.
 ---@field buckets string? The buckets that all results cover.
@@ -52,9 +53,10 @@ local answers = {}
 ---@field max_bytes integer The answer ends with the row that reaches this size.
 ---@field explains boolean? True to describe the plan also of a cheap read.
 
----@class ListLimits
----@field rows integer
----@field seconds number
+---@class ListLimits Either `rows` and `seconds` for a bounded read, or `deadline_at` for a long read.
+---@field rows integer?
+---@field seconds number?
+---@field deadline_at number?
 ---@field bytes integer
 
 -- An answer names its plan and a missing index if the read has examined this many rows for each list, beyond those of its page.
@@ -133,7 +135,11 @@ local function answer_list(answer, query, meter, options)
     query.max_bytes = options.max_bytes - answer.bytes
     meter.query = query
     meter.plan = nil
-    return add_outcome(answer, query, executor.run(query, meter))
+    local outcome = executor.run(query, meter)
+    if meter.is_whole then
+        query.last_row = outcome.last_row
+    end
+    return add_outcome(answer, query, outcome)
 end
 
 -- Answers the list of one parent with the plan that all parents share. If there is no such plan, or the executor gives it up, the
@@ -211,7 +217,7 @@ end
 -- Keeps the moment of a read for the next call, if there will be one. `hold` asks for that in any case, for so many seconds.
 local function lend_moment(answer, query, meter)
     local hold = tonumber(query.request.hold)
-    local is_continued = answer.scanned_to ~= nil and meter.kind ~= 'bounded'
+    local is_continued = answer.scanned_to ~= nil and not meter.is_whole
     if #answer.results == 0 then
         return
     elseif is_continued or hold ~= nil then
@@ -333,7 +339,12 @@ end
 ---@param limits ListLimits
 ---@return Answer
 function answers.build_whole(query, limits)
-    local meter = meters.bounded({rows = limits.rows, seconds = limits.seconds, can_yield = true})
+    local meter
+    if limits.deadline_at ~= nil then
+        meter = meters.whole(limits.deadline_at)
+    else
+        meter = meters.bounded({rows = limits.rows, seconds = limits.seconds, can_yield = true})
+    end
     local answer = answers.build(query, meter, {max_bytes = limits.bytes})
     if answer.scanned_to ~= nil then
         answer.exceeded = query.kind == 'page' and 'bytes' or 'rows'

@@ -9,7 +9,7 @@
 --                              returns the Outcome. `last_row` is where the read has stopped, or nil if no rows remain
 --
 -- A meter (read/meters.lua) limits the work of a read. A read that `can_borrow` never yields, and uses its rows without a reference.
--- A 'bounded' read must be complete in one call.
+-- A read that `is_whole` must be complete in one call.
 local cursors = require('records.read.cursors')
 local hot_loops = require('records.values.hot_loops')
 local selections = require('records.read.selections')
@@ -29,7 +29,7 @@ local count = {}
 local ROWS_PER_REPLY = 500
 
 function page.new(query, meter)
-    local max_rows = meter.kind == 'bounded' and query.limit or math.min(query.limit, ROWS_PER_REPLY)
+    local max_rows = meter.is_whole and query.limit or math.min(query.limit, ROWS_PER_REPLY)
     return {rows = {}, max_rows = max_rows}
 end
 

@@ -6,7 +6,7 @@
 -- also occur twice in a reply, such as with two spellings of a string. Aggregates skip a value that does not fit its declared type.
 --
 -- A meter (read/meters.lua) limits the work of a read. Once the time is over, its pause() yields in a 'long' read. A 'short' read never
--- yields, and is deferred instead: abandoned, to be repeated as a long read. A 'bounded' read cannot be continued by another call.
+-- yields, and is deferred instead: abandoned, to be repeated as a long read. A read that `is_whole` has no further call.
 local blocks = require('records.blocks.blocks')
 local derived_columns = require('records.blocks.derived_columns')
 local filter = require('records.read.filter')
@@ -153,8 +153,8 @@ local function new_totals(aggregation)
     return list
 end
 
-local function find_max_values(query)
-    local are_adjacent = query.order ~= nil and query.order[1] == query.groups.by[1]
+local function find_max_values(query, meter)
+    local are_adjacent = not meter.is_whole and query.order ~= nil and query.order[1] == query.groups.by[1]
     -- Each call evaluates its relations anew.
     return are_adjacent and not query.filter.has_relations and MAX_ADJACENT_VALUES or MAX_VALUES
 end
@@ -167,7 +167,7 @@ function groups.new(query, meter)
         meter = meter,
         row_count = 0,
         max_rows = meter.kind == 'short' and SHORT_READ_WORK / query.groups.work or MAX_ROWS,
-        max_groups = find_max_values(query) / query.groups.width,
+        max_groups = find_max_values(query, meter) / query.groups.width,
         waiting = {},
         waiting_bytes = 0,
         total_bytes = 0,
@@ -205,19 +205,6 @@ local function is_full(collection)
     return collection.row_count >= collection.max_rows or has_most_groups or groups.is_too_large(collection)
 end
 
--- Keeps a row for finish(). Returns true if this call should take no more rows.
----@param collection GroupCollection
-function groups.add(collection, row)
-    local block = collection.waiting[#collection.waiting]
-    if block == nil or not blocks.has_room(block, blocks.MAX_ROWS) then
-        block = collection.meter:take_block()
-        table.insert(collection.waiting, block)
-    end
-    collection.waiting_bytes = collection.waiting_bytes + blocks.append(block, row)
-    collection.row_count = collection.row_count + 1
-    return (is_full(collection))
-end
-
 -- A short read that has about `max_rows` is almost done, so it skips meter:pause(), which could defer it and waste its work.
 local function pause(collection)
     if collection.meter.kind ~= 'short' or collection.row_count > 2 * collection.max_rows then
@@ -250,6 +237,22 @@ local function add_waiting_rows(collection)
     end
     collection.waiting = {}
     collection.waiting_bytes = 0
+end
+
+-- Keeps a row for finish(). Returns true if this call should take no more rows.
+---@param collection GroupCollection
+function groups.add(collection, row)
+    local block = collection.waiting[#collection.waiting]
+    if block == nil or not blocks.has_room(block, blocks.MAX_ROWS) then
+        block = collection.meter:take_block()
+        table.insert(collection.waiting, block)
+    end
+    collection.waiting_bytes = collection.waiting_bytes + blocks.append(block, row)
+    collection.row_count = collection.row_count + 1
+    if collection.meter.is_whole and is_full(collection) then
+        add_waiting_rows(collection)
+    end
+    return (is_full(collection))
 end
 
 ---@param collection GroupCollection
@@ -362,7 +365,7 @@ end
 function groups.count_by_ranks(ranking, found)
     local query = ranking.query
     -- Another call continues from a key of `query.counting_index`, so counting in any other index must begin and end in this call.
-    local can_continue = ranking.path.index == query.counting_index and ranking.meter.kind ~= 'bounded' and #found == 0
+    local can_continue = ranking.path.index == query.counting_index and not ranking.meter.is_whole and #found == 0
     if query.after ~= nil and not can_continue then
         return nil
     end

@@ -39,6 +39,7 @@ local STEPS_PER_CHECK = 16
 
 ---@class Meter
 ---@field kind 'short'|'long'|'bounded'
+---@field is_whole boolean? True if no further call can continue the read.
 ---@field steps integer
 ---@field max_steps number
 ---@field garbage integer The rows that were left to the garbage collector since it last ran.
@@ -100,11 +101,22 @@ function meters.long(limits)
     return meter
 end
 
+--- Like long(), for a read that no further call can continue.
+---@param deadline_at number
+---@return Meter
+function meters.whole(deadline_at)
+    local meter = meters.long({deadline_at = deadline_at})
+    meter.is_whole = true
+    meter.stop_at_yield = math.huge
+    return meter
+end
+
 --- The read yields only at yield points (values/yield_points.lua), and passes them only with `limits.can_yield`.
 ---@param limits {rows: integer, seconds: number, can_yield: boolean?}
 ---@return Meter
 function meters.bounded(limits)
     local meter = new_meter('bounded', limits.seconds)
+    meter.is_whole = true
     meter.max_steps = limits.rows
     meter.check_at_step = 1
     meter.seconds = limits.seconds
@@ -289,7 +301,7 @@ function Meter:renew()
     self.should_stop = false
     if self.kind == 'short' then
         self.slice = slices.start(SHORT_SECONDS)
-    elseif self.kind == 'long' then
+    elseif not self.is_whole then
         self.stop_at_yield = 2 * self.yield_count + LONG_SLICES
     end
 end

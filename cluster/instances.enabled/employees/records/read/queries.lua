@@ -45,6 +45,7 @@ local queries = {}
 ---@field limit integer?
 ---@field expected_rows integer? The size of the page to plan for, if not `limit`.
 ---@field offset integer?
+---@field last_row Tuple? The last row of a full page. Set by a read that no further call can continue.
 ---@field groups Aggregation?
 ---@field each {field: table, values: any[], plan: Plan?}? Makes this the query for the lists of many parents.
 

@@ -3,10 +3,15 @@ local answers = require('records.read.answers')
 local calls = require('records.read.calls')
 local digested_rows = require('records.read.digested_rows')
 local digests = require('records.values.digests')
+local long_reads = require('records.storage.long_reads')
+local orders = require('records.read.orders')
 local queries = require('records.read.queries')
 local validation = require('records.values.validation')
 
-local serializable_reads = {}
+local serializable_reads = {
+    -- The number of rows that a transaction may examine for all reads of its write: about 10 ms, in which no other write runs.
+    MAX_ROWS = 10000,
+}
 
 ---@class TransactionAnswer
 ---@field result integer|string What a write compares: the count, or the digest of the rows or groups.
@@ -23,6 +28,7 @@ local PARSED_KINDS = {row = 'rows', page = 'page', count = 'count', groups = 'co
 local MAX_EXPECTED_ROWS = 201
 -- The CPU time for one read of serializable code. Its transaction holds up other writes.
 local SERIALIZABLE_SECONDS = 0.1
+local TIMED_OUT = {status = 'not_applied', code = 'DEADLINE_PASSED', message = 'A large read has not ended before the deadline'}
 
 ---@return TransactionAnswer?
 local function read_rows(query)
@@ -42,13 +48,16 @@ local function read_rows(query)
     }
 end
 
+---@param limits ListLimits
 ---@return TransactionAnswer?
-local function read_list(query, max_rows)
+local function read_list(query, limits)
     query.expected_rows = query.limit and math.min(query.limit, MAX_EXPECTED_ROWS)
     query.digested = {}
-    local answer = answers.build_whole(query, {rows = max_rows, seconds = SERIALIZABLE_SECONDS, bytes = calls.MAX_LIST_BYTES})
+    local answer = answers.build_whole(query, limits)
     local list = answer.results[1]
-    if list == nil then
+    if answer.is_timed_out then
+        error(TIMED_OUT, 0)
+    elseif list == nil then
         answers.refuse_if_slowed(answer)
         return nil
     end
@@ -91,21 +100,21 @@ function serializable_reads.answer(query, max_rows)
     if query.kind == 'rows' then
         return read_rows(query)
     end
-    return read_list(query, max_rows)
+    return read_list(query, {rows = max_rows, seconds = SERIALIZABLE_SECONDS, bytes = calls.MAX_LIST_BYTES})
 end
 
---- Answers a read in the open transaction of a write. Raises the reply if another node or a later attempt can serve the read.
----@param read {kind: 'row'|'page'|'count'|'groups', request: table}
----@param scope ReadScope
+--- Like answer(), for a list of any number of rows. Yields, so it needs a moment or a transaction of vinyl. Returns nil if the result
+--- does not fit into a reply.
+---@param query Query
+---@param deadline_at number
 ---@return TransactionAnswer?
----@return 'shard'|'engine'|'scan'|nil obstacle Why the read is impossible there.
-function serializable_reads.answer_in_transaction(read, scope)
-    local query, obstacle = serializable_reads.parse(read, scope)
-    if query == nil then
-        return nil, obstacle
-    end
-    local answer = serializable_reads.answer(query, scope.rows_left)
-    return answer, answer == nil and 'scan' or nil
+---@return any[]? end_key The key of the last row of a full page, unless its order has derived fields.
+function serializable_reads.answer_large(query, deadline_at)
+    -- A sum of floats depends on the order of its rows, and so on the plan. Small groups get the plan that they have in a transaction.
+    local answer = query.kind == 'groups' and long_reads.run_with_pauses(serializable_reads.answer, query, serializable_reads.MAX_ROWS)
+    answer = answer or read_list(query, {deadline_at = deadline_at, bytes = calls.MAX_LIST_BYTES})
+    local has_end = answer ~= nil and query.kind == 'page' and query.last_row and not query.order.has_derived
+    return answer, has_end and orders.read_key(query.order, query.last_row) or nil
 end
 
 return serializable_reads

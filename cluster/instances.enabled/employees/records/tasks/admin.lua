@@ -42,7 +42,7 @@ local function apply(action, task, reply)
 end
 
 -- Adds the task of `tasks run` to the home bucket, unless an earlier request with this id has done so.
----@param request EnqueuedTask|{id: string, is_schedule: boolean}
+---@param request EnqueuedTask|{id: string, is_schedule: boolean, skips_tasks: boolean?}
 function admin.start(request)
     local stored = storage.tasks():get(request.id)
     if stored ~= nil then
@@ -54,7 +54,8 @@ function admin.start(request)
     end
     local payload = request.is_schedule and {at = task_clock.now()} or queue.build_payload(request)
     payload.is_watched = true
-    queue.add({id = request.id, kind = request.kind, payload = payload, bucket = buckets.HOME})
+    local depth = request.skips_tasks and queue.SKIPPED_DEPTH or 0
+    queue.add({id = request.id, kind = request.kind, payload = payload, depth = depth, bucket = buckets.HOME})
     return {is_full = false}
 end
 

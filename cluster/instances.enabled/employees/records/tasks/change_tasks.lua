@@ -17,10 +17,7 @@ local storage = require('records.tasks.storage')
 local trusted_clock = require('replicaset.trusted_clock')
 local wire = require('records.values.wire')
 
-local change_tasks = {
-    -- The depth of a change that an operator has made with --skip-tasks.
-    SKIPPED_DEPTH = -1,
-}
+local change_tasks = {}
 
 -- Positions in an entry of the change log: changes/log.lua.
 local NUMBER = 2
@@ -201,7 +198,7 @@ end
 ---@param subscription Subscription
 local function needs_task(subscription, entry)
     local is_known_change = entry[KIND] == 'change' and not is_gap(entry)
-    return is_known_change and entry[DEPTH] ~= change_tasks.SKIPPED_DEPTH and subscription.kind.on.kinds[classify(entry)] == true
+    return is_known_change and entry[DEPTH] ~= queue.SKIPPED_DEPTH and subscription.kind.on.kinds[classify(entry)] == true
 end
 
 -- Returns the number of the last entry that the log has dropped.

@@ -33,7 +33,13 @@ local tracking = require('records.tasks.tracking')
 local uuid = require('uuid')
 local waits = require('records.tasks.waits')
 
-local queue = {}
+local queue = {
+    -- The depth of a change that an operator has made with --skip-tasks, and of a task whose changes are such changes.
+    SKIPPED_DEPTH = -1,
+}
+
+-- Stands for SKIPPED_DEPTH in the row of a task, whose field is unsigned.
+local STORED_SKIPPED_DEPTH = 2 ^ 30
 
 ---@class TaskFailure
 ---@field code string
@@ -167,10 +173,11 @@ function queue.add(new)
 
     local attempt = 0
     local first_run_at = 0
+    local depth = new.depth == queue.SKIPPED_DEPTH and STORED_SKIPPED_DEPTH or new.depth or 0
     local claim_id = ''
     local forwarded = box.NULL
     return storage.tasks():insert({
-        new.id or uuid.str(), new.kind, state, due_at, attempt, now, first_run_at, new.depth or 0, new.lane or '', sequence,
+        new.id or uuid.str(), new.kind, state, due_at, attempt, now, first_run_at, depth, new.lane or '', sequence,
         queue.measure(new.payload), new.payload, claim_id, new.failure or box.NULL, forwarded, bucket,
     })
 end
@@ -267,6 +274,12 @@ function queue.fail(task, failure, retry_for_ms)
     return true
 end
 
+---@param task Task
+---@return integer
+function queue.read_depth(task)
+    return task.depth == STORED_SKIPPED_DEPTH and queue.SKIPPED_DEPTH or task.depth
+end
+
 -- Makes a failed or waiting task due now, with a new time for its retries, and as the beginning of a new chain.
 ---@param task Task
 function queue.restart(task)
@@ -278,7 +291,7 @@ function queue.restart(task)
         {'=', 'state', 'waiting'},
         {'=', 'due_at', task_clock.now()},
         {'=', 'first_run_at', 0},
-        {'=', 'depth', 0},
+        {'=', 'depth', task.depth == STORED_SKIPPED_DEPTH and task.depth or 0},
     })
     if head then
         local sequence = find_next_sequence(task.lane, task.kind)

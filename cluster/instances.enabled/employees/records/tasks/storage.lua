@@ -24,7 +24,7 @@ local storage = {
 ---@field attempt integer The number of begun attempts.
 ---@field created_at number
 ---@field first_run_at number The beginning of the time in which it is retried; 0 before its first attempt.
----@field depth integer How many changes have each triggered a task on the way to this one.
+---@field depth integer How many changes have each triggered a task on the way to this one: see queue.read_depth().
 ---@field lane string For the task of a change, identifies the row; for a report (tasks/losses.lua), its topic. Otherwise ''.
 ---@field sequence integer The order among the blocked tasks of a lane.
 ---@field size integer The bytes that count for the limit of its kind.

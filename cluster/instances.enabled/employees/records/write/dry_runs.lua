@@ -4,6 +4,7 @@
 local calls = require('records.read.calls')
 local drawn_ids = require('records.write.drawn_ids')
 local fibers = require('replicaset.fibers')
+local large_reads = require('records.write.large_reads')
 local leadership = require('replicaset.leadership')
 local long_writes = require('records.storage.long_writes')
 local open_runs = require('records.write.open_runs')
@@ -50,7 +51,7 @@ local function answer_reads(reads, scope)
             return nil, rejection
         end
         answers[i] = answer
-        bytes = bytes + answer.bytes
+        bytes = bytes + (answer and answer.bytes or 0)
         if bytes >= calls.BYTES then
             break
         end
@@ -78,11 +79,17 @@ local function complete_steps(write, places)
     end
 end
 
+---@param write Write
+local function uses_open_run(write)
+    return write.request.open_run ~= nil and not write.is_vinyl and open_runs.are_supported()
+end
+
 --- Does the work of a dry run in the open transaction, and returns the reply.
 ---@param write Write
----@param scope ReadScope
-function dry_runs.apply(write, scope)
+function dry_runs.apply(write)
     local request, transaction = write.request, write.step.transaction
+    -- A large read needs all steps, and a call of an open run has only the latest.
+    local scope = uses_open_run(write) and repeated_reads.new_scope(write.step.catalog, false) or repeated_reads.begin(write)
     local has_steps = #transaction.targets > 0 or write.request.open_run ~= nil
     if not triggers.is_observed_at_once() and has_steps and has_search(request.reads) then
         return validation.not_possible('While a space has a trigger of another program, code cannot search after it has written')
@@ -96,6 +103,7 @@ function dry_runs.apply(write, scope)
     if rejection ~= nil then
         return rejection
     end
+    large_reads.stop_if_put_off(write)
 
     local new_ids = write.new_ids or draw_ids(write)
     return {status = 'ok', answers = answers, new_ids = new_ids, issuer = drawn_ids.get_issuer(), now = transaction.given.now}
@@ -164,10 +172,9 @@ end
 --- Like pcall(write.apply), in a transaction that never commits.
 ---@param write Write
 function dry_runs.roll_back_after(write)
-    local place = write.request.open_run
     local is_done, reply
-    if place ~= nil and not write.is_vinyl and open_runs.are_supported() then
-        is_done, reply = apply_in_open_run(write, place)
+    if uses_open_run(write) then
+        is_done, reply = apply_in_open_run(write, write.request.open_run)
     else
         is_done, reply = apply_and_roll_back(write)
     end

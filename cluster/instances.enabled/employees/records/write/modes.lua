@@ -3,6 +3,7 @@ local attempts = require('records.write.attempts')
 local backlogs = require('records.tasks.backlogs')
 local dry_runs = require('records.write.dry_runs')
 local given_ids = require('records.write.given_ids')
+local large_reads = require('records.write.large_reads')
 local repeated_reads = require('records.write.repeated_reads')
 local steps = require('records.write.steps')
 local task_turns = require('records.write.task_turns')
@@ -27,6 +28,7 @@ local AUTHOR_OPERATION = 2
 ---@field time_left number? Seconds from the start of the current attempt until the deadline.
 ---@field stage string? How far the current attempt has come.
 ---@field is_verified boolean? True once an attempt has verified the reads of code. A stored outcome is returned without that.
+---@field large_reads LargeReads? Set by write/large_reads.lua.
 ---@field bucket integer? Set by write/placement.lua.
 ---@field claim RowClaim? Set by write/placement.lua if a reference of the write can cross buckets.
 
@@ -47,23 +49,13 @@ local function authorize(write)
     return write.step.authorize and write.step.authorize()
 end
 
-local function new_read_scope(write)
-    return repeated_reads.new_scope(write.step.catalog, write.is_vinyl)
-end
-
-local function new_read_verifier(write)
-    return repeated_reads.new_verifier(write.request.reads or {}, new_read_scope(write), write.request.used_fields or {})
-end
-
 local function apply_client_write(write)
     return authorize(write) or steps.apply_whole(write.step, {})
 end
 
-local function apply_code_write(write)
-    turns.check(write)
-    local verify_reads = new_read_verifier(write)
+local function verify_and_apply(write)
+    local verify_reads = repeated_reads.new_verifier(write)
     local rejection = verify_reads(0) or authorize(write)
-    write.is_verified = true
     local new_tasks
     if not rejection and write.request.tasks ~= nil then
         rejection, new_tasks = tasks_in_write.apply(write.request.tasks, write.bucket)
@@ -76,7 +68,7 @@ local function apply_code_write(write)
     if write.step.transaction then
         local rows = write.request.batch_rows
         local is_refused = {}
-        reply = transactions.apply(write.step.transaction, verify_reads, rows and {rows = rows, is_refused = is_refused})
+        reply = transactions.apply(write.step.transaction, verify_reads, rows and {rows = rows, is_refused = is_refused, write = write})
         if reply.status == 'ok' and next(is_refused) ~= nil then
             reply.refused = tasks_in_write.take_back_refused(write.request.tasks.completed, new_tasks or {}, rows, is_refused)
         end
@@ -90,18 +82,28 @@ local function apply_code_write(write)
     return reply
 end
 
+local function apply_code_write(write)
+    turns.check(write)
+    local reply = verify_and_apply(write)
+    -- A step can have been refused only because such a read is outdated.
+    large_reads.stop_if_put_off(write)
+    write.is_verified = true
+    return reply
+end
+
 -- Runs only if no outcome is stored. Verifies the reads, and raises its reply, so that the reply is not stored.
 local function apply_probe(write)
-    local verify_reads = new_read_verifier(write)
+    local verify_reads = repeated_reads.new_verifier(write)
     verify_reads(0)
     if write.step.transaction and not authorize(write) then
         transactions.apply_steps(write.step.transaction, verify_reads)
     end
+    large_reads.stop_if_put_off(write)
     error({status = 'rejected', code = 'KEY_UNUSED'}, 0)
 end
 
 local function apply_dry_run(write)
-    return authorize(write) or dry_runs.apply(write, new_read_scope(write))
+    return authorize(write) or dry_runs.apply(write)
 end
 
 local function apply_import(write)
@@ -167,10 +169,16 @@ local function committing(apply)
     end
 end
 
+local function with_large_reads(run)
+    return function(write)
+        return large_reads.run(write, run)
+    end
+end
+
 local CLIENT = {apply = committing(apply_client_write), run = attempts.commit}
-local CODE = {apply = committing(apply_code_write), run = attempts.commit}
-local PROBE = {apply = apply_probe, run = attempts.commit}
-local DRY_RUN = {apply = apply_dry_run, run = attempts.roll_back}
+local CODE = {apply = committing(apply_code_write), run = with_large_reads(attempts.commit)}
+local PROBE = {apply = apply_probe, run = with_large_reads(attempts.commit)}
+local DRY_RUN = {apply = apply_dry_run, run = with_large_reads(attempts.roll_back)}
 local IMPORT = {apply = committing(apply_import), run = attempts.commit}
 local TRIAL = {apply = apply_trial, run = attempts.check}
 

@@ -3,8 +3,11 @@
 --
 -- A read is {kind, request, result, bucket, step_count}: `request` is for read/serializable_reads.lua, and `result` is the count, or the
 -- digest of the rows or groups, that the gateway has got. The read is repeated after `step_count` steps; by default before the first.
+-- A list that is too large for the transaction is repeated outside of it: write/large_reads.lua.
 local buckets = require('records.catalog.buckets')
 local digested_rows = require('records.read.digested_rows')
+local large_reads = require('records.write.large_reads')
+local long_read_queue = require('records.read.long_read_queue')
 local serializable_reads = require('records.read.serializable_reads')
 local used_fields = require('records.write.used_fields')
 local validation = require('records.values.validation')
@@ -15,8 +18,8 @@ local repeated_reads = {}
 local READ_KEYS = validation.set({'kind', 'request', 'result', 'bucket', 'step_count'})
 local PLAIN_ROW_KEYS = validation.set({'space', 'ids'})
 local KINDS = validation.set({'row', 'page', 'count', 'groups'})
--- The number of rows that all reads of a write may examine: about 10 ms, in which no other write runs.
-local MAX_ROWS = 10000
+-- Each list may examine this many rows in the transaction. Putting it off would cost more.
+local FEW_ROWS = 32
 -- The `result` of a read into which the gateway has put the values of commits in flight: src/extensions/contention/pipeline.ts.
 local PREDICTED = 'predicted'
 
@@ -55,22 +58,64 @@ end
 ---@field catalog table
 ---@field engine 'memtx'|'vinyl'
 ---@field rows_left integer
+---@field write Write? Set if the write may read lists beyond `rows_left`.
 
+--- Returns the scope for reads that must all fit into the transaction.
 ---@return ReadScope
 function repeated_reads.new_scope(catalog, is_vinyl)
-    return {catalog = catalog, engine = is_vinyl and 'vinyl' or 'memtx', rows_left = MAX_ROWS}
+    return {catalog = catalog, engine = is_vinyl and 'vinyl' or 'memtx', rows_left = serializable_reads.MAX_ROWS}
 end
 
---- Returns the answer to a read, or nil and a rejection if the read is impossible in this transaction.
+--- Returns the scope for the reads of a write, of any size. Call it at the start of a transaction, within large_reads.run().
+---@param write Write
+---@return ReadScope
+function repeated_reads.begin(write)
+    large_reads.begin_transaction(write)
+    local scope = repeated_reads.new_scope(write.step.catalog, write.is_vinyl)
+    scope.write = write
+    return scope
+end
+
+local function refuse(read, obstacle)
+    return {status = 'rejected', code = 'READ_NOT_REPEATABLE', reason = obstacle, space = read.request.space}
+end
+
+-- Returns nothing if the read is put off.
+---@param query Query
+---@param scope ReadScope
+---@return TransactionAnswer?, table?
+local function answer_query(read, query, scope)
+    local write = scope.write
+    local large = write and large_reads.find(write, read)
+    local answer = large and large.answer
+    if large == nil then
+        answer = serializable_reads.answer(query, math.max(scope.rows_left, FEW_ROWS))
+        scope.rows_left = answer and scope.rows_left - answer.examined or 0
+    end
+    if answer ~= nil then
+        return answer, nil
+    elseif write == nil or large ~= nil or query.kind == 'rows' then
+        return nil, refuse(read, 'scan')
+    elseif scope.engine == 'memtx' then
+        large_reads.put_off(write, read, query)
+        return nil, nil
+    end
+
+    -- A transaction of vinyl holds up no other write, and Tarantool aborts it if its reads change.
+    answer = long_read_queue.run(serializable_reads.answer_large, query, write.expires_at)
+    return answer, answer == nil and refuse(read, 'scan') or nil
+end
+
+--- Returns the answer to a read; or nil and a rejection if the read is impossible in this transaction; or nothing if it is put off.
+--- Raises the reply if another node or a later attempt can serve the read.
 ---@param scope ReadScope
 ---@return TransactionAnswer?, table?
 function repeated_reads.answer(read, scope)
-    local answer, obstacle = serializable_reads.answer_in_transaction(read, scope)
-    if obstacle ~= nil then
-        return nil, {status = 'rejected', code = 'READ_NOT_REPEATABLE', reason = obstacle, space = read.request.space, max = MAX_ROWS}
+    local query, obstacle = serializable_reads.parse(read, scope)
+    if query == nil then
+        return nil, refuse(read, obstacle)
     end
-    scope.rows_left = scope.rows_left - answer.examined
-    return answer, nil
+    return answer_query(read, query, scope)
 end
 
 ---@param used UsedFields?
@@ -129,32 +174,57 @@ local function is_unchanged_row(read, scope, used)
     return row and used_fields.are_unchanged(used, {row}, space.columns) or false
 end
 
+-- Returns true if a read has another result now, or false and perhaps a rejection.
+---@param scope ReadScope
+---@param used UsedFields?
+---@return boolean, table?
+local function has_changed(read, scope, used)
+    if is_unchanged_row(read, scope, used) then
+        scope.rows_left = scope.rows_left - 1
+        return false, nil
+    end
+    local query, obstacle = serializable_reads.parse(read, scope)
+    if query == nil then
+        return false, refuse(read, obstacle)
+    end
+    local answer, rejection = answer_query(read, query, scope)
+    if answer == nil then
+        return false, rejection
+    elseif not has_same_result(read, answer, used) then
+        return true, nil
+    end
+    local large = large_reads.find(scope.write, read)
+    return large ~= nil and large_reads.is_outdated(scope.write, large, query, used), nil
+end
+
 --- Repeats the reads that follow a number of steps. Returns nil if all results are the same, or the rejection of an impossible read.
 --- If a result differs, READS_CHANGED is raised, not returned. A returned rejection would be stored as the reply to all retries, but
 --- the gateway will compute the write again, and send it with the same request id.
 ---@alias ReadVerifier fun(step_count: integer): table?
 
----@param reads table[] In the order of their `step_count`.
----@param scope ReadScope
----@param uses UsedFields[] For each read; null if any change of its rows counts.
+--- A caller that stops before the last read must call large_reads.stop_if_put_off().
+---@param write Write Its `reads` are in the order of their `step_count`.
 ---@return ReadVerifier
-function repeated_reads.new_verifier(reads, scope, uses)
+function repeated_reads.new_verifier(write)
+    local reads = write.request.reads or {}
+    -- For each read; null if any change of its rows counts.
+    local uses = write.request.used_fields or {}
+    local scope = repeated_reads.begin(write)
     local position = 1
     return function(step_count)
         while position <= #reads and (reads[position].step_count or 0) <= step_count do
-            local read = reads[position]
-            if is_unchanged_row(read, scope, uses[position]) then
-                scope.rows_left = scope.rows_left - 1
-            else
-                local answer, rejection = repeated_reads.answer(read, scope)
-                if rejection ~= nil then
-                    return rejection
-                elseif not has_same_result(read, answer, uses[position]) then
-                    raise_change(position)
-                end
+            local used = uses[position] ~= nil and uses[position] or nil
+            local is_changed, rejection = has_changed(reads[position], scope, used)
+            if rejection ~= nil then
+                return rejection
+            elseif is_changed then
+                raise_change(position)
             end
             position = position + 1
             yield_points.pass()
+        end
+        if position > #reads then
+            large_reads.stop_if_put_off(write)
         end
         return nil
     end

@@ -5,6 +5,7 @@ local change_log = require('records.changes.log')
 local deferred_ranges = require('records.write.deferred_ranges')
 local drawn_ids = require('records.write.drawn_ids')
 local guards = require('records.write.guards')
+local large_reads = require('records.write.large_reads')
 local quoted_rows = require('records.write.quoted_rows')
 local stamps = require('records.values.stamps')
 local steps = require('records.write.steps')
@@ -107,6 +108,7 @@ end
 
 ---@class SeparableRows The rows of a task with `each` whose steps are in a write.
 ---@field rows BatchRow[]
+---@field write Write
 ---@field is_refused table<integer, true> Gets the position of each row that a rule refuses.
 
 -- Applies the steps, except those of the rows that a rule refuses. Such a row would otherwise need a commit of its own.
@@ -117,10 +119,14 @@ local function apply_permitted_rows(transaction, separable, applied, verify_read
         local first = last + 1
         last = last + row.steps
         local before = box.savepoint()
+        local forget_statements = large_reads.savepoint(separable.write)
         local rejection = apply_range(transaction, first, last, applied, verify_reads)
         if rejection ~= nil and rejection.code:endswith('_FORBIDDEN') then
             box.rollback_to_savepoint(before)
             change_log.note_rollback()
+            if forget_statements ~= nil then
+                forget_statements()
+            end
             separable.is_refused[position] = true
             rejection = leave_out(transaction, first, last, applied, verify_reads)
         end
