@@ -92,7 +92,7 @@ async function bundle(
   if (page === 'playground') inventory.add(await addPlaygroundFiles(into, { packageRoot }));
   if (page === 'console') {
     const { writeManual } = await import('./manual.js');
-    await writeManual(join(into, 'assets/manual'), packageRoot);
+    await writeManual(join(into, 'assets/manual'), { packageRoot, inventory });
   }
   await inventory.write(into, 'assets/licenses.md');
 }
@@ -115,7 +115,9 @@ async function currentHash(page: string, { packageRoot }: PageDirectories): Prom
   const modules = ['src/base', 'src/client'].map((path) => join(packageRoot, path));
   const libraries = ['package-lock.json', 'tools/build/libraries'].map((path) => join(packageRoot, path));
   const sources = [join(web, page), ...shared, ...modules, ...libraries];
-  const manual = [...manualSources, 'tools/build/manual.ts'].map((path) => join(packageRoot, path));
+  const manual = [...manualSources, 'tools/build/manual.ts', 'tools/build/manual-sections.ts'].map((path) =>
+    join(packageRoot, path),
+  );
   if (page === 'console') sources.push(...manual);
   return `${await sourceHashOf(sources, packageRoot)} ${hashPageScript(page)}`;
 }

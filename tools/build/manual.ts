@@ -2,7 +2,9 @@ import { createHash } from 'node:crypto';
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import MarkdownIt, { type Token } from 'markdown-it';
-import { transformWithOxc } from 'vite';
+import { build } from 'rolldown';
+import type { Inventory } from './libraries/inventory.js';
+import { collectSections, extractText, listSearchedSections, type PageSection } from './manual-sections.js';
 import { manualSources } from './manual-sources.js';
 
 /*
@@ -28,17 +30,10 @@ interface Manual {
   readonly paths: Set<string>;
 }
 
-/** The text below one heading, as web/console/manual-page.ts searches it. */
-interface Section {
-  readonly href: string;
-  readonly title: string;
-  text: string;
-}
-
 interface Page {
   readonly title: string;
   readonly body: string;
-  readonly sections: readonly Section[];
+  readonly sections: readonly PageSection[];
 }
 
 const isGuide = (path: string): boolean => dirname(path) === 'docs' && path.endsWith('.md');
@@ -47,7 +42,10 @@ const getPageName = (path: string): string =>
   isGuide(path) ? `${basename(path, '.md')}.html` : `${path.replaceAll('/', '--')}.html`;
 
 /** Writes the pages into `outputFolder`, with their pictures, style sheet, script and search index. */
-export async function writeManual(outputFolder: string, packageRoot: string): Promise<void> {
+export async function writeManual(
+  outputFolder: string,
+  { packageRoot, inventory }: { packageRoot: string; inventory: Inventory },
+): Promise<void> {
   const docs = await listFolder('docs', packageRoot);
   const manual = { packageRoot, outputFolder, paths: new Set(docs.filter(isGuide)) };
   await mkdir(outputFolder, { recursive: true });
@@ -56,12 +54,10 @@ export async function writeManual(outputFolder: string, packageRoot: string): Pr
   for (const path of manual.paths) pages.set(path, await renderPage(path, manual));
 
   const sections = [...pages].flatMap(([path, page]) => (isGuide(path) ? page.sections : []));
-  const index = await writeAsset('index.json', JSON.stringify(sections), manual);
+  const index = await writeAsset('index.json', JSON.stringify(listSearchedSections(sections)), manual);
   const styleSheet = await copyAsset('web/console/style/manual.css', manual);
   const icon = await copyAsset('web/console/icon.svg', manual);
-  const scriptPath = join(packageRoot, 'web/console/manual-page.ts');
-  const { code } = await transformWithOxc(await readFile(scriptPath, 'utf8'), scriptPath);
-  const script = await writeAsset('manual-page.js', code, manual);
+  const script = await writeAsset('manual-page.js', await bundleScript(packageRoot, inventory), manual);
 
   for (const [path, { title, body }] of pages) {
     const html = `<!doctype html>
@@ -75,7 +71,7 @@ export async function writeManual(outputFolder: string, packageRoot: string): Pr
 <nav>
 <a rel="home" href="${gatewayRoot}">← Console</a>
 <a href="README.html">Contents</a>
-<input type="search" aria-label="Search the manual" placeholder="Search the manual" data-index="${index}">
+<input type="search" aria-label="Search the manual" placeholder="Search the manual" autocomplete="off" data-index="${index}">
 </nav>
 <section class="results" aria-label="Search results" hidden><p role="status"></p><ol></ol></section>
 <main${path.endsWith('.md') ? ' class="prose"' : ''}>${body}</main>
@@ -83,6 +79,17 @@ export async function writeManual(outputFolder: string, packageRoot: string): Pr
 `;
     await writeFile(join(outputFolder, getPageName(path)), html);
   }
+}
+
+/** Resolves to the script of the pages with its libraries, and adds these to `inventory`. */
+async function bundleScript(packageRoot: string, inventory: Inventory): Promise<string> {
+  const { output } = await build({
+    input: join(packageRoot, 'web/console/manual-page.ts'),
+    plugins: [inventory.createPlugin()],
+    output: { minify: true },
+    write: false,
+  });
+  return output[0].code;
 }
 
 /** True if the manual may show a file or folder. Hidden files and installed packages are left by a run of an example. */
@@ -132,26 +139,9 @@ async function renderFolder(folder: string, manual: Manual): Promise<string> {
 
 async function renderMarkdown(path: string, manual: Manual): Promise<Page> {
   const tokens = markdown.parse(await readFile(join(manual.packageRoot, path), 'utf8'), {});
-  const sections: Section[] = [];
-  const anchors: string[] = [];
+  assignAnchors(tokens);
 
-  for (const [index, token] of tokens.entries()) {
-    if (token.type === 'heading_open') {
-      const heading = extractText(tokens[index + 1]);
-      const anchor = formatAnchor(heading);
-      const repeats = anchors.filter((earlier) => earlier === anchor).length;
-      const id = repeats === 0 ? anchor : `${anchor}-${repeats}`;
-      anchors.push(anchor);
-      token.attrSet('id', id);
-
-      const title = sections[0] === undefined ? heading : `${sections[0].title} › ${heading}`;
-      sections.push({ href: `${getPageName(path)}#${id}`, title, text: '' });
-    }
-    const section = sections.at(-1);
-    const isHeading = tokens[index - 1]?.type === 'heading_open';
-    const text = isHeading ? '' : extractText(token);
-    if (section !== undefined && text !== '') section.text += `${text} `;
-
+  for (const token of tokens) {
     // The alignment of a column is an inline style, which the Content-Security-Policy refuses.
     if (token.type === 'th_open' || token.type === 'td_open') token.attrs = null;
 
@@ -162,15 +152,19 @@ async function renderMarkdown(path: string, manual: Manual): Promise<Page> {
     }
   }
   const body = markdown.renderer.render(tokens, markdown.options, {});
-  return { title: sections[0]?.title ?? path, body, sections };
+  const sections = collectSections(tokens, getPageName(path));
+  return { title: sections[0]?.heading ?? path, body, sections };
 }
 
-/** Returns the words of a token without their markup. */
-function extractText(token: Token | undefined): string {
-  if (token?.type === 'inline') return (token.children ?? []).map(extractText).join('');
-  if (token?.type === 'softbreak') return ' ';
-  const hasWords = token !== undefined && ['text', 'code_inline', 'fence'].includes(token.type);
-  return hasWords ? token.content.replaceAll(/\s+/g, ' ') : '';
+function assignAnchors(tokens: readonly Token[]): void {
+  const anchors: string[] = [];
+  for (const [index, token] of tokens.entries()) {
+    if (token.type !== 'heading_open') continue;
+    const anchor = formatAnchor(extractText(tokens[index + 1]));
+    const repeats = anchors.filter((earlier) => earlier === anchor).length;
+    token.attrSet('id', repeats === 0 ? anchor : `${anchor}-${repeats}`);
+    anchors.push(anchor);
+  }
 }
 
 /** Returns the anchor that GitHub gives a heading, which the links in the guides use. */

@@ -1,18 +1,13 @@
-/* The script of the manual's pages, which tools/build/manual.ts writes. It is not bundled, so it can import nothing. */
-
-/** The text below one heading of a guide. */
-export interface Section {
-  readonly href: string;
-  /** The title of the guide, and the heading. */
-  readonly title: string;
-  readonly text: string;
-}
+/* The script of the manual's pages, which tools/build/manual.ts writes. */
+import { ManualSearch, type Match } from './manual-search.js';
 
 /** About two screens. */
 const maxResults = 20;
 const excerptLength = 200;
-/** A word in a title counts more than any number of mentions in the text. */
-const titleWeight = 10;
+/** Enough for the text of the manual on a slow mobile connection. */
+const loadTimeoutMs = 30_000;
+/** The address of a page with results has the question, so that Back and a reload show the results again. */
+const questionParameter = 'search';
 
 /** Replaces the default address in the text and in the commands of a guide with that of the serving gateway. */
 function showOwnAddress(prose: Element, gatewayUrl: string): void {
@@ -21,32 +16,12 @@ function showOwnAddress(prose: Element, gatewayUrl: string): void {
     node.data = node.data.replaceAll(/http:\/\/(?:127\.0\.0\.1|localhost):4000\b/g, () => gatewayUrl);
 }
 
-/** Returns 0 unless the section has all words. */
-function rateSection({ title, text }: Section, words: readonly string[]): number {
-  const lowerTitle = title.toLowerCase();
-  const lowerText = text.toLowerCase();
-  const ratings = words.map((word) => {
-    const mentions = lowerText.split(word).length - 1;
-    return Math.log2(1 + mentions) + (lowerTitle.includes(word) ? titleWeight : 0);
-  });
-  return ratings.includes(0) ? 0 : ratings.reduce((sum, rating) => sum + rating, 0);
-}
-
-function findSections(sections: readonly Section[], words: readonly string[]): readonly Section[] {
-  return sections
-    .map((section) => ({ section, rating: rateSection(section, words) }))
-    .filter(({ rating }) => rating > 0)
-    .toSorted((first, second) => second.rating - first.rating)
-    .map(({ section }) => section);
-}
-
-function renderResult({ href, title, text }: Section, [firstWord = '']: readonly string[]): HTMLElement {
+function renderResult({ section: { href, guide, heading, text }, position }: Match): HTMLElement {
   const link = document.createElement('a');
   link.href = href;
-  link.textContent = title;
+  link.textContent = heading === guide ? guide : `${guide} › ${heading}`;
 
-  const wordAt = text.toLowerCase().indexOf(firstWord);
-  const start = wordAt < excerptLength / 2 ? 0 : text.lastIndexOf(' ', wordAt - excerptLength / 4) + 1;
+  const start = position < excerptLength / 2 ? 0 : text.lastIndexOf(' ', position - excerptLength / 4) + 1;
   const end = text.indexOf(' ', start + excerptLength);
   const excerpt = document.createElement('p');
   excerpt.append(start > 0 ? '… ' : '', end === -1 ? text.slice(start) : `${text.slice(start, end)} …`);
@@ -57,46 +32,67 @@ function renderResult({ href, title, text }: Section, [firstWord = '']: readonly
 }
 
 function describeCount(count: number): string {
-  if (count === 0) return 'No section has all of these words.';
-  if (count > maxResults) return `The best ${maxResults} of ${count} sections:`;
+  if (count === 0) return 'No section has any of these words.';
+  if (count === maxResults) return `The best ${maxResults} sections:`;
   return count === 1 ? '1 section:' : `${count} sections:`;
+}
+
+/** Resolves to null if the sections cannot be loaded. */
+async function loadSearch(url: string): Promise<ManualSearch | null> {
+  try {
+    const response = await fetch(url, { signal: AbortSignal.timeout(loadTimeoutMs) });
+    return response.ok ? new ManualSearch(await response.json()) : null;
+  } catch {
+    return null;
+  }
+}
+
+function storeQuestion(question: string): void {
+  const url = new URL(location.href);
+  if (question === '') url.searchParams.delete(questionParameter);
+  else url.searchParams.set(questionParameter, question);
+  history.replaceState(null, '', url);
 }
 
 /** Shows the matching sections in place of the page while the input has a text. */
 function connectSearch(input: HTMLInputElement, results: HTMLElement): void {
-  let loading: Promise<readonly Section[] | null> | null = null;
+  let loading: Promise<ManualSearch | null> | null = null;
 
-  async function loadSections(): Promise<readonly Section[] | null> {
-    loading ??= fetch(input.dataset['index'] ?? '')
-      .then((response) => (response.ok ? response.json() : null))
-      .catch(() => null);
-    const sections = await loading;
-    if (sections === null) loading = null;
-    return sections;
-  }
+  async function showResults(): Promise<void> {
+    loading ??= loadSearch(input.dataset['index'] ?? '');
+    const search = await loading;
+    if (search === null) loading = null;
 
-  async function search(): Promise<void> {
-    const sections = await loadSections();
-    const words = input.value.toLowerCase().match(/\S+/g) ?? [];
-    const found = findSections(sections ?? [], words);
+    const matches = search?.find(input.value, maxResults) ?? [];
     const status =
-      sections === null ? 'The search could not be loaded. Reload the page.' : describeCount(found.length);
+      search === null ? 'The search could not be loaded. Reload the page.' : describeCount(matches.length);
     results.querySelector('[role=status]')?.replaceChildren(status);
-    results
-      .querySelector('ol')
-      ?.replaceChildren(...found.slice(0, maxResults).map((section) => renderResult(section, words)));
-    results.hidden = words.length === 0;
-    if (!results.hidden) scrollTo(0, 0);
+    results.querySelector('ol')?.replaceChildren(...matches.map(renderResult));
+    results.hidden = input.value.trim() === '';
   }
 
-  input.addEventListener('input', () => void search());
+  async function searchAnew(): Promise<void> {
+    await showResults();
+    if (!results.hidden) scrollTo(0, 0);
+    storeQuestion(input.value.trim());
+  }
+
+  async function restoreResults(question: string): Promise<void> {
+    const scrollTop: unknown = history.state;
+    input.value = question;
+    await showResults();
+    // The browser has restored its scroll position before the results existed.
+    scrollTo(0, typeof scrollTop === 'number' ? scrollTop : 0);
+  }
+
+  input.addEventListener('input', () => void searchAnew());
   input.addEventListener('keydown', ({ key }) => {
-    if (key === 'Enter') void search().then(() => results.hidden || results.querySelector('a')?.click());
+    if (key === 'Enter') void searchAnew().then(() => results.hidden || results.querySelector('a')?.click());
   });
-  // A result can be on this page, which is then not loaded again.
-  results.addEventListener('click', ({ target }) => {
-    if (target instanceof HTMLAnchorElement && target.pathname === location.pathname) results.hidden = true;
-  });
+  results.addEventListener('click', () => history.replaceState(scrollY, ''));
+
+  const storedQuestion = new URLSearchParams(location.search).get(questionParameter);
+  if (storedQuestion !== null) void restoreResults(storedQuestion);
 }
 
 const proseElement = document.querySelector('main.prose');

@@ -58,6 +58,7 @@ const libraries: readonly (readonly [library: RegExp, parts: readonly string[]])
   [/^(jiti|croner)$/, ['src/extensions']],
   [/^jose$/, ['src/auth']],
   [/^oauth4webapi$/, ['web/oidc-client.ts']],
+  [/^(minisearch|stemmer)$/, ['web/console/manual-search.ts']],
   [/^re2js$/, ['src/records/values']],
   [/^type-graphql$/, ['src/records/model', 'src/leadership', 'src/graphql']],
   [/^(pino|prom-client|@opentelemetry\/.*)$/, ['src/observability', 'src/gateway.ts']],

@@ -65,15 +65,43 @@ test.each([
 ] as const)('the search finds a section, in a $colorScheme window of $width pixels', async (options) => {
   const { page } = await open(`${manualUrl}/spaces.html`, options);
   const search = page.getByRole('searchbox');
-  await search.pressSequentially('Idempotency mutations retries');
-  await seeText(page, '.results li:first-child', /Mutations › Retries[^]*idempotency key/);
+  await search.pressSequentially('How do I retry a mutation?');
+  await seeText(page, '.results li:first-child', /Mutations › Retries/);
   await savePicture(page, `manual-search-${options.colorScheme}`);
   await search.press('Enter');
   await seeText(page, ':target', /^Retries$/);
 
-  await search.fill('<b>nowhere');
+  await search.fill('<xyzzy>');
   await seeText(page, '[role=status]', /No section has/);
   await search.fill('counters');
   await page.getByRole('link', { name: 'Mutations › Counters' }).click();
   await page.locator(':target', { hasText: 'Counters' }).waitFor();
+});
+
+test.each([
+  { from: 'another guide', start: 'spaces.html' },
+  { from: 'the guide of the result', start: 'writes.html' },
+])('Back shows the results again, after a search on $from', async ({ start }) => {
+  const { page } = await open(`${manualUrl}/${start}`, { width: 390 });
+  await page.getByRole('searchbox').pressSequentially('update a row');
+  await page.waitForURL(/search=update\+a\+row/);
+  const results = page.locator('.results a');
+  const titles = await results.allTextContents();
+  const result = page.locator('.results a[href^="writes.html"]').last();
+  await result.evaluate((link) => link.scrollIntoView());
+  const scrollTop = await page.evaluate('scrollY');
+  expect(scrollTop).toBeGreaterThan(0);
+  await result.click();
+  await page.locator(':target').waitFor();
+  expect(await page.getByRole('searchbox').inputValue()).toBe('');
+
+  await page.goBack();
+  await results.first().waitFor();
+  expect(await results.allTextContents()).toEqual(titles);
+  expect(await page.getByRole('searchbox').inputValue()).toBe('update a row');
+  expect(await page.evaluate('scrollY')).toBe(scrollTop);
+
+  await page.getByRole('searchbox').clear();
+  await page.locator('main').waitFor();
+  await page.waitForURL(`${manualUrl}/${start}`);
 });
