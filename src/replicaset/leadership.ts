@@ -76,9 +76,9 @@ export function decideLeadership(
 /** Explains why a node that claims to lead is not used. Returns null if the node is used or claims nothing. */
 export function explainIgnoredClaim(status: NodeStatus, { state, term, leader }: Leadership): string | null {
   if (!claimsToLead(status) || status.name === leader) return null;
-  if (status.term < term) return `It claims to lead term ${status.term}, but there is a term ${term}`;
-  if (state === 'split') return `It claims to lead term ${term}, and so does another node`;
-  return `It claims to lead term ${term}, but rejects writes or is contradicted by the other nodes`;
+  if (status.term < term) return `It reports that it leads term ${status.term}, but there is a term ${term}`;
+  if (state === 'split') return `It reports that it leads term ${term}, and so does another node`;
+  return `It reports that it leads term ${term}, but rejects writes or is contradicted by the other nodes`;
 }
 
 /** True if the node says that it is the writable leader. A new leader is read-only at first, so being elected is not enough. */

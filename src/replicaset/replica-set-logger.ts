@@ -68,7 +68,7 @@ function logConflictingLeaders(log: Log, { nodes, term }: ReplicaSetView): void 
   const reachableNodes = nodes.filter(({ reach }) => reach === 'reachable');
   const claimants = reachableNodes.filter(({ status }) => status?.term === term && claimsToLead(status));
   const details = { term, nodes: claimants.map((node) => node.name) };
-  log.error(details, `Two nodes claim to lead term ${term}: neither is used until the term rises`);
+  log.error(details, `Two nodes report that they lead term ${term}: neither is used until the term rises`);
 }
 
 /** Logs that a detour begins, changes or ends. On a detour, the gateway reaches a node through the node `via`. */

@@ -210,7 +210,7 @@ export function describeTimeout(
     const hint = previousLeader === null ? '; they may still be starting' : '';
     return `No leader within ${timeout}: no majority of the nodes responds${hint}`;
   }
-  if (state === 'split') return `No leader within ${timeout}: two nodes claim to lead`;
+  if (state === 'split') return `No leader within ${timeout}: two nodes report that they lead`;
   return `No leader within ${timeout}`;
 }
 

@@ -47,7 +47,7 @@ export interface NodeView extends ReplicaSetMember {
  * | `led` | `leader` leads the highest known term and is writable |
  * | `electing` | a majority of nodes is reachable, but none is a writable leader |
  * | `no-quorum` | fewer nodes than a majority are reachable, and none is a writable leader |
- * | `split` | two nodes claim to lead one term, which Raft forbids: neither is used, an operator must act |
+ * | `split` | two nodes report that they lead one term, which Raft forbids: neither is used, an operator must act |
  */
 export type LeadershipState = 'led' | 'electing' | 'no-quorum' | 'split';
 
@@ -165,7 +165,7 @@ export function explainNotWritable({
     led: null,
     electing: `no writable leader: ${reachability}, none of them is elected and writable`,
     'no-quorum': `no writable leader: ${reachability}, ${quorum} are needed to elect one`,
-    split: 'two nodes claim to lead one term: neither is used until an operator repairs the cluster',
+    split: 'two nodes report that they lead one term: neither is used until an operator repairs the cluster',
   };
   const reason = reasonByState[state];
   return reason === null ? null : addFullDisks(reason, nodes);

@@ -270,7 +270,10 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
     ['led', null],
     ['electing', 'no writable leader: 3 of 3 nodes answer, none of them is elected and writable'],
     ['no-quorum', 'no writable leader: 3 of 3 nodes answer, 2 are needed to elect one'],
-    ['split', 'two nodes claim to lead one term: neither is used until an operator repairs the cluster'],
+    [
+      'split',
+      'two nodes report that they lead one term: neither is used until an operator repairs the cluster',
+    ],
   ] as const)('has the reason if there is no writable leader: %s', (state, reason) => {
     expect(explainNotWritable(view({ state }))).toBe(reason);
   });

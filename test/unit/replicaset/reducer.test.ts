@@ -39,10 +39,10 @@ describe('the reducer', () => {
   it('explains why a claim to lead is ignored', () => {
     const play = new Play();
     play.step('1:L5 2:L6');
-    expect(play.node('1')?.problem).toBe('It claims to lead term 5, but there is a term 6');
+    expect(play.node('1')?.problem).toBe('It reports that it leads term 5, but there is a term 6');
     expect(play.node('2')?.problem).toBeNull();
     play.step('1:L6');
-    expect(play.node('1')?.problem).toBe('It claims to lead term 6, and so does another node');
+    expect(play.node('1')?.problem).toBe('It reports that it leads term 6, and so does another node');
     play.step('1:F6>2');
     expect(play.node('1')?.problem).toBeNull();
   });

@@ -110,7 +110,7 @@ describe('the tracker', () => {
       'info New leader 2 in term 6, after 0 ms without a leader: 1 fell silent',
       'info 1 is reachable',
       'warn Lost leader 2 of term 6: it lost its quorum',
-      'error Two nodes claim to lead term 6: neither is used until the term rises',
+      'error Two nodes report that they lead term 6: neither is used until the term rises',
     ]);
   });
 

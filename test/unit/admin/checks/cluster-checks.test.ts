@@ -348,7 +348,7 @@ describe('the checks of the cluster', () => {
     [
       'two leaders of one term',
       { [second]: { status: { role: 'leader', writable: true } } },
-      /^leader: error: two nodes claim to lead one term/,
+      /^leader: error: two nodes report that they lead one term/,
     ],
     [
       'a leader that is not writable',

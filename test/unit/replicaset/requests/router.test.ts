@@ -312,7 +312,7 @@ describe('a request for the leader', () => {
     });
   });
 
-  it('reports that there was never a leader, or that two nodes claim to lead', async () => {
+  it('reports that there was never a leader, or that two nodes report that they lead', async () => {
     await cluster.start(statusOf('b'));
     const first = read({ forMs: 300 });
     await pass(300 + lastLookMs);
@@ -325,7 +325,7 @@ describe('a request for the leader', () => {
     const second = read({ forMs: 300 });
     await pass(300 + lastLookMs);
     expect(second.error).toMatchObject({
-      message: 'No leader within 300 ms: two nodes claim to lead (term 5, last leader a)',
+      message: 'No leader within 300 ms: two nodes report that they lead (term 5, last leader a)',
     });
   });
 
