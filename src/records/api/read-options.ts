@@ -16,8 +16,9 @@ const typeDefs = /* GraphQL */ `
   "Which node serves a read, and how fresh it must be."
   enum Consistency {
     """
-    Reads from the leader. Includes every acknowledged write, and none that can still be rolled back. Assumes that
-    the clocks of the nodes run at the same rate.
+    Reads from the leader. Includes every acknowledged write, if the clocks of the nodes run at the same rate. Can
+    include a write that a failover rolls back: in an asynchronous space, in select-only mode, or if another program
+    writes while a release changes the space.
     """
     LEADER
     """
