@@ -10,6 +10,7 @@ roles_cfg:
         accountant: ['payments:all']
     spaces:
       # These two rules say who belongs to an organization, and who manages it. The other spaces inherit them.
+      # So do not let invitees read an organization: they would read all that it has.
       organizations:
         read: { memberships: { user: { claim: sub } }, is_closed: { eq: false } }
         write: { memberships: { user: { claim: sub }, role: { eq: ADMIN } } }

@@ -34,8 +34,7 @@ export const roleKeys = {
     type: 'number',
     shape: shapes.positiveInteger,
     default: `\`${defaultIdempotencyTtl}\``,
-    description:
-      'For how many seconds a [retry](writes.md#retries) of a mutation is recognized. Must not be shorter than `REQUEST_TIMEOUT_MS`.',
+    description: 'For how many seconds a [retry](writes.md#retries) of a mutation is recognized.',
   },
   isolation: {
     type: 'string',

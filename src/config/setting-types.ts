@@ -17,8 +17,7 @@ export function integerInRange({ min, max, note = '' }: { min: number; max: numb
     .refine((text) => /^\d+$/.test(text) && Number(text) >= min && Number(text) <= max, {
       error: `use an integer from ${min} to ${max}${note}`,
     })
-    .transform(Number)
-    .meta({ range: `${min} to ${max}` });
+    .transform(Number);
 }
 
 /** Makes an enum of lowercase words accept upper case, too: `LOG_LEVEL=INFO`. */

@@ -121,9 +121,7 @@ const defineClusterVariables = ({ cwd, packageRoot, projectConfig }: Directories
   // Twice the 5 s that a failover with a split vote takes with the default timeouts.
   REQUEST_TIMEOUT_MS: integerInRange({ min: 100, max: 600_000 })
     .default(10_000)
-    .describe(
-      'The deadline of an operation, including any wait for a leader. Must exceed `POLL_INTERVAL_MS`.',
-    ),
+    .describe('The deadline of an operation, including any wait for a leader.'),
   // The nodes replace a frozen leader in about 1 s. With the default, the gateway notices the new leader at most 10 % later,
   // and each node answers 10 small calls a second. A release takes a gateway that is silent for 2 s as gone.
   POLL_INTERVAL_MS: integerInRange({ min: 10, max: 1_000 })

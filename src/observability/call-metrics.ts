@@ -9,14 +9,14 @@ export function observeCalls(
 ): () => void {
   const durations = new Histogram({
     name: `${metricPrefix}node_call_duration_seconds`,
-    help: 'Time from sending a call to a node until its reply or its failure. Most reads call the function records.pages',
+    help: 'Time from sending a call to a node until its reply or its failure',
     labelNames: ['shard', 'node', 'function'],
     buckets: durationBuckets,
     registers: [registry],
   });
   const failures = new Counter({
     name: `${metricPrefix}node_call_failures_total`,
-    help: 'Failed calls to nodes, by reason; most of them are retried on the leader',
+    help: 'Failed calls to nodes, by reason; most are retried',
     labelNames: ['shard', 'node', 'reason'],
     registers: [registry],
   });

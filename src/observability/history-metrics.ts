@@ -19,7 +19,7 @@ export function observeHistory(registry: Registry, readReach: ReadHistoryReach):
     registry,
     {
       name: 'history_reach_seconds',
-      help: 'Time for which the change log has all changes of a space. History, undo and subscribers can go back that far',
+      help: 'Time for which the change log has all changes of a space',
       labelNames: ['shard', 'space'],
     },
     () => reaches.map(({ label, space, seconds }) => ({ value: seconds, labels: { ...label, space } })),

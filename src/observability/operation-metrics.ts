@@ -104,7 +104,8 @@ function registerMetrics(registry: Registry) {
   });
   const errors = new Counter({
     name: `${metricPrefix}errors_total`,
-    help: 'Errors in responses to clients, by code. With more than 50 spaces, the code of a space appears with its first error',
+    // With more than 50 spaces, the code of a space appears with its first error.
+    help: 'Errors in responses to clients, by code',
     labelNames: ['code'],
     registers: [registry],
   });
@@ -138,7 +139,7 @@ function registerLiveMetrics(registry: Registry) {
   });
   const wideWatches = new Counter({
     name: `${metricPrefix}live_query_wide_watches_total`,
-    help: `Changes that were taken to concern a live query or a subscription, because the gateway could not read them or follow their relations, by reason: ${wideWatchReasons.join(', ')}`,
+    help: `Changes that the gateway could not trace to the live queries or subscriptions that they concern, by reason: ${wideWatchReasons.join(', ')}`,
     labelNames: ['space', 'reason'],
     registers: [registry],
   });

@@ -157,7 +157,7 @@ const metrics: readonly ReplicaSetMetric[] = [
   },
   {
     name: 'node_info',
-    help: 'Always 1, with the version of the package and the hash of the declaration; empty if the node reports none',
+    help: 'Always 1, with the version of the package and the hash of the declaration',
     labelNames: ['node', 'version', 'declaration'],
     read: (replicaSet) =>
       listReachableNodes(replicaSet).map(({ name, status }) => {
@@ -259,7 +259,7 @@ const metrics: readonly ReplicaSetMetric[] = [
   },
   {
     name: 'archive_age_seconds',
-    help: 'Time since the newest moment that the archive has. Up to about 2 s is healthy. The age also grows while the archive makes its first copy or catches up',
+    help: 'Time since the newest moment that the archive has. Up to about 2 s is healthy, except during its first copy',
     read: createArchiveReader(({ ageSeconds }) => ageSeconds),
   },
   {

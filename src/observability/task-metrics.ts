@@ -105,7 +105,7 @@ export function observeTasks(registry: Registry, source: TaskSource, counters: S
 
   const attempts = new Counter({
     name: `${metricPrefix}task_attempts_total`,
-    help: 'Attempts of this gateway, by outcome: succeeded, retried (runs again later), failed (for good), or abandoned. An attempt is abandoned if its task was canceled or given to another gateway, or if no leader was reachable',
+    help: 'Attempts of this gateway, by outcome: succeeded, retried, failed (for good), or abandoned (canceled, taken over, or without a leader)',
     labelNames: ['task', 'outcome'],
     registers: [registry],
   });

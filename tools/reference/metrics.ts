@@ -35,12 +35,15 @@ function collectMetrics(): Record<string, Metric> {
   return metrics;
 }
 
-function describeMetric({ type, labelNames, help }: Metric): readonly string[] {
-  return [type, listAsCode(labelNames), `${help}.`];
+/** The page states once what holds for most metrics: the type that a name implies, and the label `shard`. */
+function describeMetric({ type, labelNames, help }: Metric, name: string): readonly string[] {
+  const impliedType = name.endsWith('_total') ? 'counter' : 'gauge';
+  const typeNote = type === impliedType ? '' : ` A ${type}.`;
+  return [listAsCode(labelNames.filter((label) => label !== 'shard')), `${help}.${typeNote}`];
 }
 
 export function renderMetrics(): Parts {
   return {
-    metrics: renderTable(['Metric', 'Type', 'Labels', 'Shows'], collectMetrics(), describeMetric),
+    metrics: renderTable(['Metric', 'Labels', 'Shows'], collectMetrics(), describeMetric),
   };
 }

@@ -13,19 +13,16 @@ import { changeLogKeys, roleKeys } from '../../src/config/role-keys.js';
 import { type ErrorCodeDefinition, errorCodeGroups } from '../../src/graphql/errors/error-codes.js';
 import { derivedKeys } from '../../src/records/declaration/derived-keys.js';
 import { fieldKeys } from '../../src/records/declaration/field-key-definitions.js';
-import { generatedIdKeys, primaryKeyKeys } from '../../src/records/declaration/field-keys.js';
+
 import type { KeyDefinitions } from '../../src/records/declaration/key-definition.js';
 import { spaceKeys } from '../../src/records/declaration/space-keys.js';
 import { recordErrorKinds } from '../../src/records/model/errors.js';
 import { transferRefusals } from '../../src/replicaset/errors.js';
-import { taskFailureCodes } from '../../src/tasks/failure-codes.js';
+import { taskFailureCodes, type TaskFailureDefinition } from '../../src/tasks/failure-codes.js';
 import { renderCommands } from './commands.js';
-import { code, listAsCode, type Parts, renderGroups, renderTable } from './markdown.js';
+import { code, type Parts, renderGroups, renderTable } from './markdown.js';
 import { renderMetrics } from './metrics.js';
 import { renderSettings } from './settings.js';
-
-/** In a primary key, `lowercase` is accepted only with its default. */
-const usefulPrimaryKeyKeys = Object.keys(primaryKeyKeys).filter((key) => key !== 'lowercase');
 
 export const renderersByPage: Readonly<Record<string, () => Parts>> = {
   'docs/checks.md': renderChecks,
@@ -51,9 +48,7 @@ function renderChecks(): Parts {
 }
 
 function renderCheckTable(checks: Readonly<Record<string, DeploymentCheck<never>>>): string {
-  return renderTable(['Check', 'What must be true'], checks, ({ rule, severity = '' }) => [
-    `${rule} ${severity}`,
-  ]);
+  return renderTable(['Check', 'What must be true'], checks, ({ rule }) => [rule]);
 }
 
 function renderDeclaration(): Parts {
@@ -64,10 +59,6 @@ function renderDeclaration(): Parts {
     space: renderKeyTable(spaceKeys),
     field: renderKeyTable(fieldKeys),
     derived: renderKeyTable(derivedKeys),
-    'primary key': [
-      `- A generated id: ${listAsCode(Object.keys(generatedIdKeys))}.`,
-      `- Any other field of a primary key: ${listAsCode(usefulPrimaryKeyKeys)}.`,
-    ].join('\n'),
   };
 }
 
@@ -87,19 +78,21 @@ function renderErrors(): Parts {
     ...renderGroups(errorCodeGroups, renderErrorTable),
     inputs: renderTable(['`code`', 'Meaning'], inputErrorCodes, (meaning) => [meaning]),
     rows: renderTable(['Code', 'Cause'], Object.fromEntries(rowErrors), ({ cause }) => [cause]),
-    tasks: renderTable(['Code', 'Cause', 'What to do'], taskFailureCodes, ({ cause, remedy }) => [
-      cause,
-      remedy,
+    tasks: renderTable<TaskFailureDefinition>(['Code', 'Meaning'], taskFailureCodes, (failure) => [
+      describeFailure(failure),
     ]),
     transfers: renderTable(['`reason`', 'Cause'], transferRefusals, ({ cause }) => [cause]),
   };
 }
 
 function renderErrorTable(codes: Readonly<Record<string, ErrorCodeDefinition>>): string {
-  return renderTable(['Code', 'Cause', 'What to do', 'Applied', 'Retryable'], codes, (error) => [
-    error.cause,
-    error.remedy,
-    error.applied ?? 'no',
-    error.retryable ? 'yes' : 'no',
+  return renderTable(['Code', 'Meaning', 'Applied', 'Retryable'], codes, (error) => [
+    describeFailure(error),
+    error.applied ?? '',
+    error.retryable ? 'yes' : '',
   ]);
+}
+
+function describeFailure({ cause, remedy }: TaskFailureDefinition | ErrorCodeDefinition): string {
+  return remedy === undefined ? cause : `${cause} ${remedy}`;
 }

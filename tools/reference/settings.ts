@@ -15,8 +15,7 @@ export function renderSettings(): Parts {
 function describeVariable(schema: z.ZodType, name: string): readonly string[] {
   const { description } = schema;
   if (description === undefined) throw new Error(`${name} has no description`);
-  const range = findRange(schema);
-  return [describeDefault(schema), range === null ? description : `${description} Range: ${range}.`];
+  return [describeDefault(schema), description];
 }
 
 function describeDefault(schema: z.ZodType): string {
@@ -27,10 +26,4 @@ function describeDefault(schema: z.ZodType): string {
   if (typeof value === 'boolean') return value ? 'on' : 'off';
   if (typeof value === 'string' || typeof value === 'number') return code(String(value));
   return Array.isArray(value) && value.length > 0 ? code(value.join(',')) : 'none';
-}
-
-function findRange(schema: z.core.$ZodType): string | null {
-  if (schema instanceof z.ZodDefault || schema instanceof z.ZodNullable) return findRange(schema.unwrap());
-  const range = z.globalRegistry.get(schema)?.['range'];
-  return typeof range === 'string' ? range : null;
 }

@@ -20,6 +20,7 @@ export const addPicture = mutation(
   },
 );
 
+// The signed URL outlives the row, so an upload after the removal leaves a file without a row.
 export const removePicture = mutation(
   { args: { id: t.uuid }, returns: t.boolean, writes: ['pictures'], permission },
   async ({ id }, db) => {

@@ -3,7 +3,10 @@ import { findMembership } from './organizations.ts';
 
 const noticeMs = 60 * 60 * 1000;
 
-/** Stores the reminder in the transaction of `db`. It is due an hour before the booking, or at once if that time has passed. */
+/**
+ * Stores the reminder in the transaction of `db`. It is due an hour before the booking, or at once if that time has passed. A booking
+ * that is later moved to an earlier time can miss its reminder.
+ */
 export function enqueueReminder(
   db: Database,
   { id, startsAt }: Pick<Row<'bookings'>, 'id' | 'startsAt'>,

@@ -16,7 +16,7 @@ const behindFix = `wait if the archive copies or catches up, else read its outpu
 /** Reports the age of the continuous backup. An archive is optional, so a cluster without an archive gets no finding. */
 export const archiveCheck: DeploymentCheck<ClusterFacts> = {
   rule: `The archive, if the cluster has one, is at most ${warningAgeSeconds} s behind, and has no gap.`,
-  severity: `An age above ${errorAgeSeconds} s is an error. An expected archive that is missing is a warning.`,
+  // An age above `errorAgeSeconds` is an error. An expected archive that is missing is a warning.
   run: (facts) => {
     const { leader, views } = deriveLeadership(facts);
     const archive = findArchiveStatus({ leader, nodes: views });

@@ -28,10 +28,8 @@ export interface CheckFinding extends CheckVerdict {
 
 /** Judges facts that were gathered beforehand, such as the settings or the replies of the nodes. */
 export interface DeploymentCheck<Facts> {
-  /** What must be true. docs/checks.md is generated from this sentence and `severity`. */
+  /** What must be true. docs/checks.md is generated from this sentence. */
   readonly rule: string;
-  /** Says which findings are errors, and which are warnings. */
-  readonly severity?: string;
   readonly run: (facts: Facts) => CheckVerdict | readonly CheckVerdict[];
 }
 

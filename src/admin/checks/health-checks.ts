@@ -35,8 +35,7 @@ const recentSeconds = 3_600;
 export const healthChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
   health: {
     rule: 'No node has a slow disk or too little CPU time, and no leader has resigned in the last hour.',
-    severity:
-      'A sickness of 10 s is an error if the sick node is the leader, or if the healthy nodes are not a majority.',
+    // A sickness of 10 s is an error if the sick node is the leader, or if the healthy nodes are not a majority.
     run: (facts) => {
       const reportingNodes = listReachableNodes(facts).filter(({ status }) => status.health !== undefined);
       if (reportingNodes.length === 0) return [];

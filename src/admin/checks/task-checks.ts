@@ -113,7 +113,7 @@ function judgeTasks(facts: TaskFacts): readonly CheckVerdict[] {
 export const taskChecks = {
   tasks: {
     rule: `Tasks can run: no pause, failure, full queue, unknown name, unrecorded space, or delay above ${maxDueSeconds / 60} min.`,
-    severity: 'These are warnings, but a change task on a space without a change log is an error.',
+    // These are warnings, but a change task on a space without a change log is an error.
     run: judgeTasks,
   },
 } satisfies Record<string, DeploymentCheck<TaskFacts>>;

@@ -1,7 +1,7 @@
 export interface ErrorCodeDefinition {
   readonly cause: string;
-  /** What the client should do. */
-  readonly remedy: string;
+  /** What the client should do. Absent if that follows from the cause, or from `retryable`. */
+  readonly remedy?: string;
   /** True if the same request can succeed later, and is safe to repeat. */
   readonly retryable: boolean;
   /** Whether a mutation with this error took effect. Absent if the mutation did not. */
@@ -12,23 +12,19 @@ export interface ErrorCodeDefinition {
 export const errorCodeGroups = {
   requests: {
     BAD_USER_INPUT: {
-      cause: 'An argument is invalid. `field` names it, and `reason` says why.',
-      remedy: 'Correct the [input](#errors-of-a-form).',
+      cause: 'An [input](#errors-of-a-form) is invalid. `field` names it, and `reason` says why.',
       retryable: false,
     },
     GRAPHQL_PARSE_FAILED: {
       cause: 'The document is not valid GraphQL.',
-      remedy: 'Correct the syntax.',
       retryable: false,
     },
     GRAPHQL_VALIDATION_FAILED: {
       cause: 'The document does not match the schema.',
-      remedy: 'Correct the document.',
       retryable: false,
     },
     OPERATION_RESOLUTION_FAILURE: {
       cause: '`operationName` is missing, or is not in the document.',
-      remedy: 'Name an operation of the document.',
       retryable: false,
     },
     PERSISTED_QUERY_NOT_FOUND: {
@@ -38,12 +34,10 @@ export const errorCodeGroups = {
     },
     BAD_REQUEST: {
       cause: 'The request has no valid operation, or is a batch.',
-      remedy: 'Send one operation.',
       retryable: false,
     },
     NOT_FOUND: {
       cause: 'The URL is wrong.',
-      remedy: 'Correct the URL.',
       retryable: false,
     },
     METHOD_NOT_ALLOWED: {
@@ -53,31 +47,26 @@ export const errorCodeGroups = {
     },
     UNSUPPORTED_MEDIA_TYPE: {
       cause: 'The body is not JSON, or has an unknown encoding.',
-      remedy: 'Set `content-type: application/json`.',
       retryable: false,
     },
   },
   access: {
     UNAUTHENTICATED: {
       cause: 'The token is missing, invalid or expired.',
-      remedy: 'Get a new token.',
       retryable: false,
     },
     AUTHENTICATION_UNAVAILABLE: {
       cause: 'The gateway cannot fetch the keys that verify tokens.',
-      remedy: 'Retry with the same token.',
       retryable: true,
     },
     FORBIDDEN: {
       cause:
         'The user lacks a `permission`, a [row-level `rule`](row-rules.md#what-a-denied-caller-gets) forbids this use of a field or mutation, or the web origin or host name is not allowed.',
-      remedy: 'Check the [permissions](security.md#permissions).',
       retryable: false,
     },
     DOCUMENT_NOT_TRUSTED: {
       cause:
         'The document is not in the [manifest of trusted documents](security.md#introspection-and-trusted-documents).',
-      remedy: 'Add it to the manifest.',
       retryable: false,
     },
   },
@@ -85,12 +74,10 @@ export const errorCodeGroups = {
     CONSTRAINT_VIOLATED: {
       cause:
         'A row or a change violates a [constraint](constraints.md). `constraint` names it, and `field` is the input to correct.',
-      remedy: 'Correct the input.',
       retryable: false,
     },
     TRANSACTION_ABORTED: {
       cause: 'Another mutation of the [transaction](writes.md#transactions) has failed. `failed` names it.',
-      remedy: 'See the error of that mutation.',
       retryable: false,
     },
     IDEMPOTENCY_KEY_REUSED: {
@@ -102,12 +89,12 @@ export const errorCodeGroups = {
     RESULT_ERASED: {
       cause:
         'The stored result for this retry was [erased](erasure.md), is outdated, or was [too large](routes.md#retries).',
-      remedy: 'Nothing: the first attempt succeeded. For a route, check `applied` and `status` first.',
+      remedy: 'The first attempt succeeded. For a route, check `applied` and `status` first.',
       retryable: false,
       applied: 'yes',
     },
     IDS_EXHAUSTED: {
-      cause: 'The highest possible id is in use, so no id can be generated.',
+      cause: 'The highest possible id is in use.',
       remedy: 'Pass an id.',
       retryable: false,
     },
@@ -120,7 +107,6 @@ export const errorCodeGroups = {
     CONFLICT: {
       cause:
         'Other writes kept changing the rows that [custom code](own-operations.md#isolation) reads. Or an import refers to a row that has changed meanwhile. Or an [export](export.md#if-an-export-fails) has lost the former versions of its rows.',
-      remedy: 'Retry later. The log names the space.',
       retryable: true,
     },
   },
@@ -128,14 +114,12 @@ export const errorCodeGroups = {
     NOT_AVAILABLE: {
       cause:
         'The cluster lacks an index, privilege, role or sequence that the request [needs](features.md). Or a rule is [missing or invalid](row-rules.md#which-rules-a-space-needs), or a serializable read [cannot be checked](own-operations.md#isolation).',
-      remedy: 'See the message. The operator finds what is missing in the log.',
       retryable: false,
     },
     INVALID_STORED_VALUE: {
       cause:
         'A stored value does not fit the declared type, its GraphQL type or `values`. Except in aggregates, `space` and `id` name its row.',
-      remedy:
-        'Correct the row or the declaration. For an enum, a filter with `not` and `in` finds such rows.',
+      remedy: 'Correct the row or the declaration.',
       retryable: false,
     },
     CURSOR_EXPIRED: {
@@ -153,12 +137,11 @@ export const errorCodeGroups = {
     LIMIT_EXCEEDED: {
       cause:
         'The operation exceeds a [limit](limits.md). The error has the name in `limit`, the `max`, and often the `actual` value.',
-      remedy: 'Request less, or split the operation.',
       retryable: false,
     },
     PAYLOAD_TOO_LARGE: {
       cause: 'The body or the document is [too long](limits.md#requests).',
-      remedy: 'Send less, or pass long values as variables.',
+      remedy: 'Pass long values as variables.',
       retryable: false,
     },
     RATE_LIMITED: {
@@ -169,25 +152,23 @@ export const errorCodeGroups = {
     DEADLINE_EXCEEDED: {
       cause:
         'A filter without an index scanned until the deadline, or a [custom operation](own-operations.md#limits) did not return in time.',
-      remedy: 'Index the `fields` of the `space`, or narrow the filter. Move slow custom code to a task.',
+      remedy: 'Index the `fields` of the `space`, or move slow code to a task.',
       retryable: false,
     },
     FILTER_TOO_EXPENSIVE: {
       cause:
         'A [filter or order](filters.md#cost) examines too many rows in a mutation or a `LINEARIZABLE` read.',
-      remedy: 'Index the `fields` of the `space`, or narrow the filter.',
+      remedy: 'Index the `fields` of the `space`.',
       retryable: false,
     },
     OVERLOADED: {
       cause:
         "Too many requests wait in the [queue](slow-requests.md#overload) that `queue` names. Or the WebSocket or the leader's memory is full.",
-      remedy: 'Retry later.',
       retryable: true,
     },
     TASK_QUEUE_FULL: {
       cause:
         'The mutation would enqueue a [task](tasks.md#options) whose queue is full, or change a space whose task is [far behind](tasks.md#a-task-that-falls-behind). `task` has its name.',
-      remedy: 'Retry later.',
       retryable: true,
     },
   },
@@ -195,7 +176,7 @@ export const errorCodeGroups = {
     CLUSTER_UNAVAILABLE: {
       cause:
         'The leader or the requested node was not available in time, the gateway is stopping or has [missed a release](releases.md#what-release-does), or the write needs [an index that is not built yet](releases.md#constraints-that-wait-for-their-index).',
-      remedy: 'Retry. If the error persists, check `topology`.',
+      remedy: 'If the error persists, check `topology`.',
       retryable: true,
     },
     OUTCOME_UNKNOWN: {
@@ -212,8 +193,7 @@ export const errorCodeGroups = {
       retryable: true,
     },
     TRANSFER_REFUSED: {
-      cause: 'The target node cannot become the leader now.',
-      remedy: 'See the [reasons](#transfer_refused).',
+      cause: 'The target node cannot become the leader now, for one of [these reasons](#transfer_refused).',
       retryable: true,
     },
     INTERNAL_SERVER_ERROR: {

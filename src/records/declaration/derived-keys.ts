@@ -67,8 +67,7 @@ export const derivedKeys = {
   },
   scale: {
     type: 'number',
-    description:
-      'The decimal places of a `decimal` result, which is rounded half away from zero. `average` and `divide` need it, unless they have a `double`.',
+    description: 'The decimal places of a `decimal` result, which is rounded half away from zero.',
   },
   subtract: { type: 'list', shape: terms, description: 'The first number minus the others.' },
   sum: { type: 'string', description: 'The sum over a list, such as `expenses.amount`.' },
@@ -76,6 +75,6 @@ export const derivedKeys = {
     type: 'string',
     shape: oneOf(jsonPartTypes),
     description:
-      'For a key in a JSON field: its type. A value of another type is null, and a number that does not fit is an error. To select or compare integers beyond 32 bits, use `decimal`.',
+      'For a key in a JSON field: its type. A value of another type is null. For integers beyond 32 bits, use `decimal`.',
   },
 } satisfies KeyDefinitions;

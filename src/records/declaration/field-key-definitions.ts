@@ -14,7 +14,7 @@ export const fieldKeys = {
   default: {
     type: 'any',
     description:
-      'The value if a new row omits the field: a constant, [`now`](writes.md#times), or a claim such as `{ claim: sub }`. A unique or primary key accepts only a claim. An explicit null in a nullable field stays null, unless the default is a claim. A new default can also apply to [older rows](releases.md#add-or-require-a-field).',
+      'The value if a new row omits the field: a constant, [`now`](writes.md#times), or a claim such as `{ claim: sub }`. An explicit null in a nullable field stays null, unless the default is a claim. A new default can also apply to [older rows](releases.md#add-or-require-a-field).',
   },
   deprecated: {
     type: 'any',
@@ -65,8 +65,7 @@ export const fieldKeys = {
   lowercase: {
     type: 'boolean',
     default: '`false`',
-    description:
-      'With `true`, the string is stored in lower case. Not for primary keys, references, enums, or fields that a rule compares with the claim `sub`.',
+    description: 'With `true`, the string is stored in [lower case](spaces.md#lower-case).',
   },
   max: {
     type: 'number',
@@ -103,7 +102,7 @@ export const fieldKeys = {
     type: 'any',
     shape: shapes.nowOrClaim,
     description:
-      'Each update sets this field to the [current time](writes.md#times), or to a [claim of the caller](writes.md#authors). Needs `is_nullable: true`, or `default: now` for a time.',
+      'Each update sets this field to the [current time](writes.md#times), or to a [claim of the caller](writes.md#authors).',
   },
   ordered: {
     type: 'boolean',
@@ -182,8 +181,7 @@ export const fieldKeys = {
   },
   values: {
     type: 'list',
-    description:
-      'Makes a string an [enum](spaces.md#enums), such as `[OPEN, DONE]`. A value has ASCII letters and digits, and can have spaces or `_-./:` between them.',
+    description: 'Makes a string an [enum](spaces.md#enums), such as `[OPEN, DONE]`.',
   },
   write: {
     type: 'any',

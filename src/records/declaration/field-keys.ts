@@ -25,13 +25,13 @@ function pickKeys(names: readonly FieldKey[]): KeyDefinitions {
 const { generated: _onlyForIds, ...ordinaryKeys } = fieldKeys;
 
 /** The YAML keys of a primary key field whose values the database generates. */
-export const generatedIdKeys = pickKeys(['description', 'generated', 'name', 'renamed_from', 'type']);
+const generatedIdKeys = pickKeys(['description', 'generated', 'name', 'renamed_from', 'type']);
 
 /**
  * The YAML keys of a primary key field whose values clients supply. `permission` and rules are not allowed, because ids and cursors
  * reveal the values of the primary key.
  */
-export const primaryKeyKeys = pickKeys([
+const primaryKeyKeys = pickKeys([
   'default',
   'deprecated',
   'description',

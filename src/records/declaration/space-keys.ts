@@ -144,6 +144,6 @@ export const spaceKeys = {
     type: 'any',
     shape: shapes.rule,
     description:
-      'The [row-level rule](row-rules.md) for the visible rows that a caller can add, update and remove. A space with rules needs it, unless it has `add`, `update` and `remove`.',
+      'The [row-level rule](row-rules.md) for the visible rows that a caller can add, update and remove.',
   },
 } satisfies KeyDefinitions;

@@ -1,7 +1,6 @@
 import type { Exemption } from './story.js';
 
 const isTimeout = 'A timeout has no size. Its test simulates a clock, or sets a lower value';
-const isQueue = 'Further work waits, or is refused only while a node does not answer';
 const isCommand = 'Only a command has this limit';
 const isNoRefusal = 'Nothing is refused';
 const isOfTask = 'A task fails in the background, without a response';
@@ -31,32 +30,17 @@ export const exemptions: readonly Exemption[] = [
     test: ['contract/http/subscriptions/sockets.test.ts', 'a socket without a pong is closed'],
   },
   {
-    stated: 'runs of one live query',
-    reason: isNoRefusal,
-    test: ['long/limits/timeouts.test.ts', 'a live query with a change every'],
-  },
-  {
     stated: 'rows that change during the running reads',
     limit: 'changedBytes',
     reason: 'The rows must change at a certain point of a read, which needs a hook on the node',
     test: ['long/reads/moments.test.ts', 'serves a read just below its limit'],
   },
-  {
-    stated: 'changes of a space before a running query first reads it',
-    reason: 'The rows must change at a certain point of a query',
-    test: ['long/reads/query-moment.test.ts', 'a query runs again if it needs the forgotten changes'],
-  },
+
   {
     stated: 'rows of a space that the gateway reads for a relation',
     limit: 'relatedRows',
     reason: 'Needs shards or select-only mode, and more than half a million rows',
     test: ['unit/reads/joins.test.ts', 'a join reads up to 250,000 rows of a space'],
-  },
-  {
-    stated: 'concurrent scans of a gateway',
-    reason: isQueue,
-    test: ['unit/reads/batches.test.ts', 'a caller has two scans in flight'],
-    otherTests: [['long/limits/queues.test.ts', 'callers, 16 are in flight']],
   },
   {
     stated: 'part of a transaction that `undo` reverts',
@@ -92,16 +76,6 @@ export const exemptions: readonly Exemption[] = [
     test: ['long/tasks/tasks.test.ts', 'that triggers itself ends as failed'],
   },
   {
-    stated: 'calls that wait for a turn',
-    reason: isQueue,
-    test: ['unit/extensions/contention.test.ts', 'a call is refused if 10,000 calls wait for a turn'],
-  },
-  {
-    stated: 'writes that wait for held rows',
-    reason: isNoRefusal,
-    test: ['long/limits/nodes.test.ts', '2,000 writes wait for held rows'],
-  },
-  {
     stated: 'ended tracked tasks that stay readable',
     reason: isNoRefusal,
     test: ['long/tasks/tracked/tracked.test.ts', 'is forgotten at the limit of the shard'],
@@ -133,28 +107,6 @@ export const exemptions: readonly Exemption[] = [
     max: 1_048_575,
     reason: 'A workbook just below the limit takes minutes, so only the check of its rows is tested',
     test: ['unit/import-export/read/workbook.test.ts', 'an export with more rows than a sheet holds'],
-  },
-  {
-    stated: 'requests in flight from a gateway',
-    reason: isQueue,
-    test: ['unit/replicaset/requests/router.test.ts', 'gets 10,000 requests'],
-  },
-  {
-    stated: 'writes in flight',
-    reason: isQueue,
-    test: ['unit/replicaset/requests/router.test.ts', 'the leader gets 256'],
-  },
-  {
-    stated: 'of these, large writes',
-    reason: isQueue,
-    test: ['unit/replicaset/requests/large-writes.test.ts', 'waiting large writes take at most'],
-    otherTests: [['long/limits/queues.test.ts', 'need not wait for a slot']],
-  },
-  {
-    stated: 'queued HTTP requests of a gateway',
-    reason: isQueue,
-    test: ['unit/http/request-pacer.test.ts', 'take at most a quarter of the heap'],
-    otherTests: [['long/limits/queues.test.ts', '100,000 HTTP requests can wait']],
   },
   {
     stated: 'RATE_LIMIT',

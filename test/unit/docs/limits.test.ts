@@ -65,7 +65,7 @@ test('each number in the tables of limits has a story or an exemption', () => {
     if (maxima.includes(undefined)) return [];
     return numbers.filter((number) => !maxima.includes(number)).map((number) => `${name} ${number}`);
   });
-  expect(fixedRows.length).toBeGreaterThan(80);
+  expect(fixedRows.length).toBeGreaterThan(70);
   expect(untested).toEqual([]);
 });
 

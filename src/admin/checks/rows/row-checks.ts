@@ -19,7 +19,7 @@ const maxKeyLength = 80;
 export const rowChecks = {
   rows: {
     rule: 'All nodes have the same number of rows in each space. With `--rows`, they have the same rows, schema, functions, users and privileges.',
-    severity: 'Only a proven difference is an error. What could not be compared is a warning.',
+    // Only a proven difference is an error. What could not be compared is a warning.
     run: checkRows,
   },
 } satisfies Record<string, DeploymentCheck<NodeComparison>>;
