@@ -1,4 +1,3 @@
-# Not /graphql: introspection does not have the directive @semanticNonNull.
 schema: http://127.0.0.1:4000/schema.graphql
 documents: ./src/**/*.graphql
 generates:
@@ -6,7 +5,6 @@ generates:
     plugins: [typescript-operations, typed-document-node]
     config:
       useTypeImports: true
-      nullability: { errorHandlingClient: true }
       strictScalars: true
       scalars:
         Base64: string

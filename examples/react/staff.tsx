@@ -5,6 +5,7 @@ import { createApolloOptions } from 'employee-gateway/client/apollo';
 import { createClient } from 'graphql-ws';
 import { createRoot } from 'react-dom/client';
 import { EmployeeForm } from './form.js';
+import { LeaderBanner } from './leader-banner.js';
 import { Search } from './search.js';
 
 type Row = { id: string; name: string; position: string };
@@ -38,6 +39,7 @@ const client = new ApolloClient(createApolloOptions({ url, socket }));
 
 createRoot(document.body).render(
   <ApolloProvider client={client}>
+    <LeaderBanner />
     <h1>Staff</h1>
     <Search results={LiveList} />
     <h2>New employee</h2>

@@ -34,15 +34,15 @@ const spaces = declare({
 const query = `query Tasks($filter: TaskFilter) { tasks(filter: $filter) {
   nodes { status cost bytes token due file extra project { title } parent { id } } } }`;
 
-const usage = `
+const buildUsage = (missing: string) => `
 import type { ResultOf, VariablesOf } from '@graphql-typed-document-node/core';
 import { expectTypeOf } from 'vitest';
 import { TasksDocument } from './generated.js';
 
-expectTypeOf<ResultOf<typeof TasksDocument>['tasks']['nodes'][number]>().toEqualTypeOf<{
-  status: 'OPEN' | 'DONE';
+expectTypeOf<NonNullable<ResultOf<typeof TasksDocument>['tasks']>['nodes'][number]>().toEqualTypeOf<{
+  status: 'OPEN' | 'DONE' | ${missing};
   cost: string; bytes: string; token: string; due: string; file: string; extra: unknown;
-  project: { title: string };
+  project: { title: string } | ${missing};
   parent: { id: string } | null;
 }>();
 export const variables: VariablesOf<typeof TasksDocument> = {
@@ -50,14 +50,14 @@ export const variables: VariablesOf<typeof TasksDocument> = {
 };`;
 
 /** Runs codegen.yml with the core of graphql-codegen, which needs far fewer packages than its command. */
-async function generate(gatewayUrl: string): Promise<string> {
+async function generate(gatewayUrl: string, addedConfig: object): Promise<string> {
   const recipe = parseYaml(await readFile(join(packageRoot, 'examples/react/codegen.yml'), 'utf8'));
   const filename = './src/generated.ts';
   const { plugins, config }: { plugins: string[]; config: object } = recipe.generates[filename];
   const response = await fetch(gatewayUrl + new URL(recipe.schema).pathname);
   return require('@graphql-codegen/core').codegen({
     filename,
-    config,
+    config: { ...config, ...addedConfig },
     schema: parse(await response.text()),
     documents: [{ document: parse(query) }],
     plugins: plugins.map((name) => ({ [name]: {} })),
@@ -65,18 +65,24 @@ async function generate(gatewayUrl: string): Promise<string> {
   });
 }
 
-test('graphql-codegen makes types of enums, scalars and filters; a required relation is not null', async () => {
-  await using gateway = await startGateway({ spaces });
-  const cwd = await mkdtemp(join(tmpdir(), 'generated-types-'));
-  onTestFinished(() => rm(cwd, { recursive: true }));
-  await symlink(join(packageRoot, 'node_modules'), join(cwd, 'node_modules'));
-  await writeFile(join(cwd, 'generated.ts'), await generate(gateway.url));
-  await writeFile(join(cwd, 'usage.ts'), usage);
-  const args = ['--ignoreConfig', '--strict', '--skipLibCheck', '--noEmit', 'usage.ts'];
-  const { status, stdout } = spawnSync('node_modules/.bin/tsc', args, {
-    cwd,
-    encoding: 'utf8',
-    timeout: 30_000,
-  });
-  expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
-});
+test.each([
+  { addedConfig: {}, missing: 'null' },
+  { addedConfig: { nullability: { errorHandlingClient: true } }, missing: 'never' },
+])(
+  'graphql-codegen makes types of enums, scalars, filters and relations with $addedConfig',
+  async ({ addedConfig, missing }) => {
+    await using gateway = await startGateway({ spaces });
+    const cwd = await mkdtemp(join(tmpdir(), 'generated-types-'));
+    onTestFinished(() => rm(cwd, { recursive: true }));
+    await symlink(join(packageRoot, 'node_modules'), join(cwd, 'node_modules'));
+    await writeFile(join(cwd, 'generated.ts'), await generate(gateway.url, addedConfig));
+    await writeFile(join(cwd, 'usage.ts'), buildUsage(missing));
+    const args = ['--ignoreConfig', '--strict', '--skipLibCheck', '--noEmit', 'usage.ts'];
+    const { status, stdout } = spawnSync('node_modules/.bin/tsc', args, {
+      cwd,
+      encoding: 'utf8',
+      timeout: 30_000,
+    });
+    expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
+  },
+);

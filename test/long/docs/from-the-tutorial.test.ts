@@ -24,7 +24,7 @@ import { Place } from '../../support/processes/place.js';
 const blocks = findCodeBlocks(readFileSync(join(packageRoot, 'docs/from-the-tutorial.md'), 'utf8'));
 const listBlocks = (wanted: string) =>
   blocks.filter(({ language }) => language === wanted).map(({ text }) => text);
-const [startCommands = '', adoptCommands = ''] = listBlocks('sh');
+const [adoptCommands = '', startCommands = ''] = listBlocks('sh');
 const [graphqlScript = '', directScript = ''] = listBlocks('python');
 const [subscription = ''] = listBlocks('graphql');
 

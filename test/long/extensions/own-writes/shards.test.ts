@@ -131,6 +131,24 @@ test('a query sees one moment on each shard, also of a bucket that leaves', asyn
   expect(later).toEqual([before, before]);
 });
 
+test('serializable code scans the many rows of one bucket, before and after a write', async () => {
+  await run(({ orders }) => orders.add({ id: 301 }));
+  const addItems = `
+    for number = 100, 12099 do
+        if number % 250 == 100 then box.begin() end
+        box.space.items:insert(box.space.items:frommap({number = number, order_id = 301, price = 2, bucket_id = 2}))
+        if number % 250 == 99 then require('replicaset.leadership').commit() end
+    end`;
+  await cluster().nodes.evaluate(await cluster().leaderOf('shard-a'), addItems);
+  const counts = await run(async ({ items }) => {
+    const filter = { orderId: { eq: 301 }, price: { eq: 2 } };
+    const before = await items.count(filter);
+    await items.add({ orderId: 301, number: 99, price: 2 });
+    return [before, await items.count(filter)];
+  });
+  expect(counts).toEqual([12_000, 12_001]);
+});
+
 test('a retry gets its result while the shard of a referenced row is down', async () => {
   const addNote =
     'mutation { addNote(input: { id: 9, orderId: 21, idempotencyKey: "note" }) { note { id } } }';
@@ -145,21 +163,4 @@ test('a retry gets its result while the shard of a referenced row is down', asyn
   );
   await cluster().nodes.kill('b1');
   expect(await hurriedCaller.post(addNote)).toEqual(added);
-});
-
-test('serializable code scans the many rows of one bucket, before and after a write', async () => {
-  const addItems = `
-    for number = 100, 12099 do
-        if number % 250 == 100 then box.begin() end
-        box.space.items:insert(box.space.items:frommap({number = number, order_id = 1, price = 2, bucket_id = 2}))
-        if number % 250 == 99 then require('replicaset.leadership').commit() end
-    end`;
-  await cluster().nodes.evaluate(await cluster().leaderOf('shard-a'), addItems);
-  const counts = await run(async ({ items }) => {
-    const filter = { orderId: { eq: 1 }, price: { eq: 2 } };
-    const before = await items.count(filter);
-    await items.add({ orderId: 1, number: 99, price: 2 });
-    return [before, await items.count(filter)];
-  });
-  expect(counts).toEqual([12_000, 12_001]);
 });
