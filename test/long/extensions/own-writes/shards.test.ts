@@ -132,18 +132,18 @@ test('a query sees one moment on each shard, also of a bucket that leaves', asyn
 });
 
 test('serializable code scans the many rows of one bucket, before and after a write', async () => {
-  await run(({ orders }) => orders.add({ id: 301 }));
+  await run(({ orders }) => orders.add({ id: 302 }));
   const addItems = `
     for number = 100, 12099 do
         if number % 250 == 100 then box.begin() end
-        box.space.items:insert(box.space.items:frommap({number = number, order_id = 301, price = 2, bucket_id = 2}))
+        box.space.items:insert(box.space.items:frommap({number = number, order_id = 302, price = 2, bucket_id = 3}))
         if number % 250 == 99 then require('replicaset.leadership').commit() end
     end`;
   await cluster().nodes.evaluate(await cluster().leaderOf('shard-a'), addItems);
   const counts = await run(async ({ items }) => {
-    const filter = { orderId: { eq: 301 }, price: { eq: 2 } };
+    const filter = { orderId: { eq: 302 }, price: { eq: 2 } };
     const before = await items.count(filter);
-    await items.add({ orderId: 301, number: 99, price: 2 });
+    await items.add({ orderId: 302, number: 99, price: 2 });
     return [before, await items.count(filter)];
   });
   expect(counts).toEqual([12_000, 12_001]);
