@@ -404,7 +404,7 @@ describe('custom code', alsoOnTarantool2, () => {
     expect([idCount, (await countSteps()) - before]).toEqual([2, 1_000]);
   });
 
-  test('is told if replays have used up its time, and can use its key again', async () => {
+  test('gets DEADLINE_EXCEEDED if replays have used up its time, and can use its key again', async () => {
     using explain = vi.spyOn(Replays.prototype, 'explainTimeout');
     explain.mockReturnValue('It loops');
     const timeout = new ClusterUnavailableError({
@@ -414,9 +414,8 @@ describe('custom code', alsoOnTarantool2, () => {
       waitedMs: 1,
       hasExpiredWithLeader: true,
     });
-    expect(await run(() => Promise.reject(timeout), { key: 'late' })).toMatch(
-      /^DEADLINE_EXCEEDED: .+\. It loops/,
-    );
+    expect(await run(() => Promise.reject(timeout), { key: 'late' })).toMatch(/^DEADLINE_EXCEEDED: /);
+    expect(explain).toHaveReturnedWith('It loops');
     expect(await run(() => 1, { key: 'late' })).toBe(1);
   });
 
