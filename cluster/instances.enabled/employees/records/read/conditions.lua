@@ -1,5 +1,6 @@
 -- The conditions of a filter (read/filter.lua) on one field: {operator = operand}. All of them must match.
 local collation = require('records.values.collation')
+local indexes = require('records.catalog.indexes')
 local moments = require('records.moments.moments')
 local prechecks = require('records.blocks.prechecks')
 local spellings = require('records.read.spellings')
@@ -256,7 +257,7 @@ local function can_have(index, column, value)
     if value == nil then
         return column.is_nullable
     elseif column.field.type.forms and column == index.columns[1] and index.is_tree and is_untrimmed(value) then
-        return #index.handle:select({value}, {limit = 1}) > 0 or moments.has_changed(index.handle.space_id)
+        return #indexes.select(index.handle, {value}, {limit = 1}) > 0 or moments.has_changed(index.handle.space_id)
     end
     return type(value) ~= 'number' or column.field.type.parse(value) ~= nil
 end

@@ -51,6 +51,14 @@ local function encode_key(key)
     return ffi.cast(CHAR_POINTER, encoded), #encoded
 end
 
+local function open_iterator(index, iterator, key_start, key_size)
+    local opened = ffi.C.box_index_iterator(index.handle.space_id, index.handle.id, box.index[iterator], key_start, key_start + key_size)
+    if opened == nil then
+        box.error()
+    end
+    return opened
+end
+
 local function next_borrowed(cursor)
     return (indexes.borrow_next(open_iterators[cursor.position]))
 end
@@ -81,11 +89,11 @@ local function open_present_with(index, key, options, meter)
     return {next = next_row, iterator = iterator, fill = can_fill and fill_from_iterator or nil}
 end
 
---- Like open(), but it ignores the moment of the read.
+-- Like cursors.open(), but it ignores the moment of the read.
 ---@param iterator string
 ---@param meter Meter
 ---@return Cursor
-function cursors.open_present(index, key, iterator, meter)
+local function open_present(index, key, iterator, meter)
     local key_start, key_size
     if meter.can_borrow and index.is_tree and open_count < MAX_ITERATORS then
         key_start, key_size = encode_key(key)
@@ -94,15 +102,38 @@ function cursors.open_present(index, key, iterator, meter)
         return open_present_with(index, key, {iterator = iterator}, meter)
     end
 
-    local opened = ffi.C.box_index_iterator(index.handle.space_id, index.handle.id, box.index[iterator], key_start, key_start + key_size)
-    if opened == nil then
-        box.error()
-    end
     local position = open_count
-    open_iterators[position] = opened
+    open_iterators[position] = open_iterator(index, iterator, key_start, key_size)
     open_count = position + 1
     borrowing_cursors[position] = borrowing_cursors[position] or {next = next_borrowed, fill = fill_borrowed, position = position}
     return borrowing_cursors[position]
+end
+
+--- Counts the present rows with a key, up to `max`. It does not yield in memtx, and so borrows the rows for any kind of read.
+---@param meter Meter
+---@return integer
+function cursors.count_present(index, key, max, meter)
+    local key_count = #encoded_keys
+    local key_start, key_size
+    if indexes.CAN_BORROW and index.is_tree and not index.is_vinyl and open_count < MAX_ITERATORS then
+        key_start, key_size = encode_key(key)
+    end
+    local count = 0
+    if key_size == nil then
+        local cursor = open_present_with(index, key, {iterator = 'EQ'}, meter)
+        while count < max and cursor:next() do
+            count = count + 1
+        end
+        return count
+    end
+
+    local iterator = open_iterator(index, 'EQ', key_start, key_size)
+    while count < max and indexes.borrow_next(iterator) do
+        count = count + 1
+    end
+    ffi.C.box_iterator_free(iterator)
+    encoded_keys[key_count + 1] = nil
+    return count
 end
 
 --- Opens a cursor with the options of index:pairs(). Its rows are borrowed if the meter allows that.
@@ -128,7 +159,7 @@ function cursors.open(index, key, iterator, meter)
     -- Most parents of a query have no changed child, and a read that borrows sees no further change.
     local is_for_one_value = meter.can_borrow and (iterator == 'EQ' or iterator == 'REQ')
     if not view or (is_for_one_value and view:get_overlay(index.handle, meter):surely_lacks(key[1])) then
-        return (cursors.open_present(index, key, iterator, meter))
+        return (open_present(index, key, iterator, meter))
     end
     return (cursors.open_with(index, key, {iterator = iterator}, meter))
 end

@@ -23,12 +23,7 @@ local SAMPLE_SIZE = 16
 
 -- Returns the number of rows that a prefix has now, or FEW_ROWS if there are more.
 local function count_few(index, prefix, meter)
-    local cursor = cursors.open_present(index, prefix, 'EQ', meter)
-    local count = 0
-    while count < FEW_ROWS and cursor:next() do
-        count = count + 1
-    end
-    return count
+    return cursors.count_present(index, prefix, FEW_ROWS, meter)
 end
 
 --- True if sizes.count() can count a path. On Tarantool 3, a tree of memtx counts a prefix in logarithmic time.
