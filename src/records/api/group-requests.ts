@@ -36,6 +36,8 @@ interface GroupsScope {
   readonly keys: readonly NamedGroupKey[];
   /** Returns the fields for which the result must have an aggregate of this kind. */
   readonly listSelectedFields: (kind: TotalKind) => readonly SpaceField[];
+  /** True if the result shows no counts. */
+  readonly omitsCounts?: boolean;
 }
 
 /** The validated arguments, and the aggregates to compute. */
@@ -71,6 +73,7 @@ export function parseGroupsRequest(args: GroupsArgs, scope: GroupsScope): Groups
     max: listAggregatedFields(['max'], order, scope),
     // The time zone matters only for periods.
     offsets: by.some(({ period }) => period !== null) ? zoneOffsets : utcOffsets,
+    ignoresCounts: scope.omitsCounts === true && order.every(({ kind }) => kind !== 'count'),
   };
   return { grouping, order, offset, first };
 }

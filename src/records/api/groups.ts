@@ -58,6 +58,9 @@ function buildGroupsMember(space: Space): SchemaMember {
       space,
       keys: listGroupKeys(space),
       listSelectedFields: (kind) => listSelectedFields(space, kind, info),
+      omitsCounts: collectSubfieldNodes(info.fieldNodes, info.fragments).every(
+        ({ name }) => name.value !== 'count',
+      ),
     }),
   );
   const resolve = (page: RowConnection, args: GroupsArgs, _context: unknown, info: GraphQLResolveInfo) =>

@@ -37,6 +37,8 @@ export interface RowGrouping {
   readonly max: readonly SpaceField[];
   /** The time zone of the periods. */
   readonly offsets: TimeZoneOffsets;
+  /** True if the caller does not use the counts, which can then be too low. */
+  readonly ignoresCounts?: boolean;
 }
 
 /**

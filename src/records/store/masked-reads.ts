@@ -13,13 +13,19 @@ import type { Read, ReadResults, RowReadable, SharedMoment } from '../query/read
 const findStoredField = ({ derivation }: SpaceField): SpaceField | undefined =>
   derivation?.kind === 'masked' ? derivation.operand : undefined;
 
-/** The second read follows the first at once, unless it waits in a queue. */
-const createMoment = (): SharedMoment => ({ holdSeconds: 2 });
+interface SplitSource extends RowReadable {
+  /** True if all reads of this source see one moment anyway, as those of a query do on one replica set. */
+  readonly hasOneMoment: boolean;
+}
 
-/** Serves a read as two reads of one moment. Returns null if it must stay one read, or would gain nothing. */
+/** The second read follows the first at once, unless it waits in a queue. */
+const createMoment = (source: SplitSource): SharedMoment | undefined =>
+  source.hasOneMoment ? undefined : { holdSeconds: 2 };
+
+/** Serves a read as up to two reads of one moment. Returns null if it must stay one read, or would gain nothing. */
 export function splitMaskedRead(
   read: Read,
-  source: RowReadable,
+  source: SplitSource,
 ): Promise<ReadResults['page' | 'groups']> | null {
   const isOneSnapshot = read.mode.assurance === 'linearizable' || read.mode.hasDigests;
   // The indexes of another program can have another order than the declaration.
@@ -36,7 +42,7 @@ export function splitMaskedRead(
   return stored === undefined || read.order.thenBy !== undefined ? null : readSections(read, stored, source);
 }
 
-async function readTotals(read: Read<'groups'>, source: RowReadable): Promise<ReadResults['groups']> {
+async function readTotals(read: Read<'groups'>, source: SplitSource): Promise<ReadResults['groups']> {
   const { grouping, ...selection } = read;
   const fields = [...new Set(listGroupingFields(grouping))];
   const hasValue = uniteFilters(fields.map(({ name }) => ({ [name]: { is_null: false } })));
@@ -47,13 +53,13 @@ async function readTotals(read: Read<'groups'>, source: RowReadable): Promise<Re
     min: grouping.min.map(unmask),
     max: grouping.max.map(unmask),
   };
-  const sharedMoment = createMoment();
-  const groups = await source.read({
-    ...read,
-    filter: intersectFilters([read.filter, hasValue]),
-    grouping: { ...grouping, ...totals },
-    sharedMoment,
-  });
+  const filter = intersectFilters([read.filter, hasValue]);
+  const totalsRead = { ...read, filter, grouping: { ...grouping, ...totals } };
+  if (grouping.ignoresCounts === true) return source.read(totalsRead);
+
+  // The count includes the rows with hidden values.
+  const sharedMoment = createMoment(source);
+  const groups = await source.read({ ...totalsRead, sharedMoment });
   const count = await source.read({ ...selection, kind: 'count', sharedMoment });
   return groups.map((group) => {
     const { by, sum, average, min, max } = group;
@@ -66,7 +72,7 @@ async function readTotals(read: Read<'groups'>, source: RowReadable): Promise<Re
 async function readSections(
   read: Read<'page'>,
   stored: SpaceField,
-  source: RowReadable,
+  source: SplitSource,
 ): Promise<ReadResults['page']> {
   const { space, filter, order, after, limit } = read;
   const isAfterNull = after?.[0] === null;
@@ -86,7 +92,7 @@ async function readSections(
   const [first, second] = read.descending ? [values, nulls] : [nulls, values];
   const isCursorInSecond = second.after !== null;
   if (isCursorInSecond) return source.read(second);
-  const { sharedMoment = createMoment() } = read;
+  const { sharedMoment = createMoment(source) } = read;
   const page = await source.read({ ...first, sharedMoment });
   if (page.rows.length === limit) return page;
 

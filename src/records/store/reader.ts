@@ -95,7 +95,10 @@ export class Reader {
     if (read.viewpoint === undefined) return this.#readAsOne(read, operation);
     if (read.kind === 'row' && this.#readsOnlyPlainRowsById(read.mode))
       return this.#readAsOne(toPageRead(read), operation).then(({ rows }) => rows[0] ?? null);
-    const split = splitMaskedRead(read, { read: (part) => this.#readAsOne(part, operation) });
+    const split = splitMaskedRead(read, {
+      read: (part) => this.#readAsOne(part, operation),
+      hasOneMoment: operation.moment !== undefined && this.#sharded === null,
+    });
     if (split === null) return this.#readAsOne(read, operation);
     return split.catch((error: unknown) => {
       // As one read, the list can begin again.
