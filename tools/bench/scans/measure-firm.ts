@@ -47,9 +47,11 @@ export async function measureFirm(run: Run, releases: AsyncDisposableStack): Pro
 
   const readAs = ({ url, headers }: Caller) => createReader({ ...site, url }, { headers });
   const askInterns = readAs(signIn(findLead(rowCount / 10)));
-  const subject = { name: `${format(rowCount)} rows`, ask: readAs(signIn(lead)) };
+  const prepare = () => changeOtherRow(site);
+  const subject = { name: `${format(rowCount)} rows`, ask: readAs(signIn(lead)), prepare };
   const baseline = {
     name: 'a tenth',
+    prepare,
     ask: (question: Question) => askInterns({ ...question, list: 'interns' }),
   };
   const growth = await compareSides(
@@ -57,7 +59,7 @@ export async function measureFirm(run: Run, releases: AsyncDisposableStack): Pro
     output,
   );
 
-  const speeds = renderSpeeds({ subject: gatewayName, baseline: 'PostgreSQL', medians }, { mean: 1 });
+  const speeds = renderSpeeds({ subject: gatewayName, baseline: 'PostgreSQL', medians }, { mean: 1.3 });
   return `\nA firm of ${format(rowCount)}, without the time of an empty request:${speeds}\n${renderSlowdowns(growth, maxGrowth)}`;
 }
 
@@ -71,6 +73,10 @@ async function loadFirm({ site, sql }: Run, rowCount: number): Promise<void> {
   }
   await sql.query('vacuum analyze; checkpoint');
 }
+
+/** Until any row changes, a node would reuse the walks of the previous request. PostgreSQL walks each time. */
+const changeOtherRow = ({ cluster }: Run['site']) =>
+  cluster.evaluate("box.space.employees:update(box.space.employees.index[0]:min()[1], {{'+', 4, 1}})");
 
 interface Caller {
   readonly url: string;
@@ -89,7 +95,7 @@ async function compareWithPostgres(
     question === emptyRequest
       ? client.ask({ query: '{ __typename }', headers }).then(() => [])
       : read(question);
-  const subject = { name: gatewayName, ask, reference: askPostgres };
+  const subject = { name: gatewayName, ask, reference: askPostgres, prepare: () => changeOtherRow(site) };
   const baseline = { name: 'PostgreSQL', ask: askPostgres };
   const timings = await compareSides(
     { questions: [emptyRequest, ...questions], subject, baseline, rounds },

@@ -19,6 +19,8 @@ interface Side {
   readonly ask: Ask;
   /** Gives the correct answer. Without it, any answer with values is accepted. */
   readonly reference?: Ask;
+  /** Runs before each request, outside of its time. */
+  readonly prepare?: () => Promise<unknown>;
 }
 
 interface Comparison {
@@ -106,6 +108,7 @@ async function startSeries(side: Side, question: Question): Promise<Series> {
 }
 
 async function timeAnswer({ side, question, expected }: Series): Promise<number> {
+  await side.prepare?.();
   const startedAt = performance.now();
   const actual = await side.ask(question);
   const elapsedMs = performance.now() - startedAt;
