@@ -3,9 +3,9 @@ import {
   BytesExceededError,
   NodeLimitError,
   RecordError,
-  RuleTooExpensiveError,
   SeveralShardsError,
 } from '../../records/model/errors.js';
+import { RuleTooExpensiveError } from '../../records/model/rule-limit.js';
 import type { SpaceField } from '../../records/model/space.js';
 import { maxSteps, createSequenceWrite, type WriteStep, type Write } from '../../records/query/write.js';
 import type { FileRow } from '../read/row-file.js';

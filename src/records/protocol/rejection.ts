@@ -13,9 +13,9 @@ import {
   RejectedMutationError,
   ResultErasedError,
   ResultTooLargeError,
-  RuleTooExpensiveError,
   TooManyDependentsError,
 } from '../model/errors.js';
+import { RuleTooExpensiveError } from '../model/rule-limit.js';
 import type { Space } from '../model/space.js';
 import { leaderMode } from '../query/read-mode.js';
 import {
@@ -38,6 +38,7 @@ import {
   hasReadsAfterSteps,
 } from '../query/write.js';
 import { LeaseLostError, TaskForwardedError, TaskBacklogError, TaskQueueFullError } from '../query/tasks.js';
+import { workFields } from './read-replies.js';
 import { parseReplyFields } from './replies.js';
 import { createViolationError, violationCode, violationToInputError } from './violations.js';
 import {
@@ -65,6 +66,8 @@ const rejectionSchema = writeProblemSchema.extend({
   max: z.coerce.number().default(0),
   /** The name of that limit, for LIMIT_EXCEEDED. */
   limit: z.string().optional(),
+  /** For TOO_MANY_EXAMINED. */
+  missing_index: workFields.shape.missing_index,
   /** Why the node cannot repeat a read, for READ_NOT_REPEATABLE. */
   reason: z.enum(['shard', 'engine', 'scan']).catch('scan'),
   /** The bucket to which the write must be sent, for FORWARDED. */
@@ -91,7 +94,6 @@ const limitErrorFactories: Readonly<Record<string, (max: number) => Error>> = {
   IDS_EXHAUSTED: () => new IdsExhaustedError(),
   ROW_TOO_LARGE: (max) => new BytesExceededError('rowBytes', max),
   [replyTooLargeCode]: (max) => new BytesExceededError('mutationBytes', max),
-  TOO_MANY_EXAMINED: (max) => new RuleTooExpensiveError(max),
   TOO_MANY_DEPENDENTS: (max) => new TooManyDependentsError('dependentRows', max),
   DEPENDENTS_TOO_LARGE: (max) => new TooManyDependentsError('dependentBytes', max),
 };
@@ -210,6 +212,7 @@ function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
   if (code === 'TOO_MANY_WRITES')
     return new BadInputError(rowPath, `would change more than ${maxSteps} rows`);
   if (code === 'LIMIT_EXCEEDED') return new NodeLimitError(rejection);
+  if (code === 'TOO_MANY_EXAMINED') return new RuleTooExpensiveError(max, rejection.missing_index);
   if (code === 'NOT_AVAILABLE') return new NotSetUpError(rejection);
 
   if (code === replyTooLargeCode && countResultBytes(write) > max) return new ResultTooLargeError(max);

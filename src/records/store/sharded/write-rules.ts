@@ -1,6 +1,6 @@
-import { RuleTooExpensiveError } from '../../model/errors.js';
 import type { Id } from '../../model/ids.js';
 import type { Row } from '../../model/row.js';
+import { RuleTooExpensiveError } from '../../model/rule-limit.js';
 import { findSpace, type Space, type SpaceField } from '../../model/space.js';
 import {
   uniteFilters,

@@ -1,6 +1,8 @@
 -- What a refusal says: {space, fields, can_index, is_order, words}. `words` is 'common' or 'unindexed', for a search by words.
 -- A search without advice is never refused, so following it works.
 local paths = require('records.read.paths')
+local relations = require('records.read.relations')
+local residuals = require('records.read.residuals')
 local row_versions = require('records.storage.row_versions')
 local word_indexes = require('records.catalog.word_indexes')
 
@@ -103,6 +105,40 @@ function advice.for_filter(compiled)
     return first and {space = first.space, fields = names, can_index = first.can_index, words = first.words}
 end
 
+-- Returns a field whose index would spare a one-to-many relation most rows of its lists. Nil if an index serves its filter already.
+local function find_unindexed_field(relation)
+    if not relation.is_list or row_versions.estimate_length(relation.index.handle) <= SMALL_SPACE then
+        return nil
+    end
+    local compiled = relation.filters[1]
+    local of_one_list = residuals.with_parameter(compiled, relation.far)
+    local unindexed
+    for _, one in ipairs(compiled.fields) do
+        if has_index(compiled, one.field) or has_index(of_one_list, one.field) then
+            return nil
+        elseif next(one.bounds) ~= nil and not one.field.type.is_unordered then
+            unindexed = unindexed or one.field
+        end
+    end
+    return unindexed
+end
+
+-- An index that would spare related rows when some rules are evaluated for single rows, or nil.
+function advice.for_rules(rules)
+    local found
+    local function visit(relation)
+        local field = find_unindexed_field(relation)
+        if found == nil and field ~= nil then
+            found = {space = relation.space.declared_name, fields = {field.name}, can_index = true}
+        end
+        relations.visit(relation.filters[1], visit)
+    end
+    for _, rule in ipairs(rules) do
+        relations.visit(rule, visit)
+    end
+    return found
+end
+
 -- The sorted names of the fields that must equal a value, and then those of the order.
 local function list_index_fields(query)
     local names, is_named = {}, {}
@@ -156,6 +192,25 @@ local function for_relation(query, path)
     return {space = query.space.declared_name, fields = {first.field.name, unpack(list_index_fields(query))}, is_order = true}
 end
 
+local function begins_with(index, names)
+    for position, name in ipairs(names) do
+        if position > index.width or index.columns[position] == nil or index.columns[position].field.name ~= name then
+            return false
+        end
+    end
+    return true
+end
+
+-- Returns the advice, or nil if the space has that index. A plan cannot use it for each branch of an `or`, or for mixed directions.
+local function unless_declared(space, found)
+    for _, index in ipairs(found and space.indexes or {}) do
+        if index.is_tree and begins_with(index, found.fields) then
+            return nil
+        end
+    end
+    return found
+end
+
 -- The index that would spare rows of a query with this plan, or nil: docs/slow-requests.md.
 function advice.missing_index(query, plan)
     local of_filter = advice.for_filter(query.filter)
@@ -169,7 +224,8 @@ function advice.missing_index(query, plan)
     local used = source and source.path
     local path = used and used.depth > query.path.depth and used or query.path
     local is_joined = used and plan.filter and plan.filter.clauses == nil and #plan.filter.fields == 0
-    return is_joined and for_relation(query, used) or advice.for_order(query, path) or for_path(query, path)
+    local found = is_joined and for_relation(query, used) or advice.for_order(query, path) or for_path(query, path)
+    return unless_declared(query.space, found)
 end
 
 return advice

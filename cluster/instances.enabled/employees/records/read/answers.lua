@@ -18,6 +18,7 @@ local moments = require('records.moments.moments')
 local queries = require('records.read.queries')
 local related_totals = require('records.read.related_totals')
 local residuals = require('records.read.residuals')
+local rule_memory = require('records.read.rule_memory')
 local rules = require('records.read.rules')
 local selections = require('records.read.selections')
 local total_plans = require('records.read.total_plans')
@@ -216,7 +217,11 @@ local function lend_moment(answer, query, meter)
         return
     elseif is_continued or hold ~= nil then
         -- A read without a moment has not yielded, and so has seen the present rows.
-        answer.moment = moments.lend(meter.moment or open_moment(query), hold)
+        local moment = meter.moment or open_moment(query)
+        answer.moment = moments.lend(moment, hold)
+        if query.mark ~= nil then
+            rule_memory.note_mark(moment, query.mark)
+        end
     elseif query.request.moment ~= nil then
         moments.give_back(meter.moment)
     end
@@ -269,6 +274,7 @@ end
 local function build(query, meter, options)
     local answer = {results = {}, bytes = 0, examined = 0, buckets = query.coverage and query.coverage.covered.text}
     meter.list_if_cheaper = rules.list_if_cheaper
+    meter.mark = query.mark
     if query.derived ~= nil then
         query.derived.meter = meter
     end

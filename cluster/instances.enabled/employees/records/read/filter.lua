@@ -175,9 +175,10 @@ local function add_words(compiled, given)
     compiled.size = compiled.size + #clause.terms
 end
 
-local function new_walk_test(space, given)
-    local compiled = filter.compile_rule(space, given)
-    return function(row, meter) return filter.matches(compiled, row, meter) end
+local function add_passage_test(relation, given)
+    local through = filter.compile_rule(relation.space, given)
+    relation.through = through
+    relation.can_pass = function(row, meter) return filter.matches(through, row, meter) end
 end
 
 -- The branches of $and become part of the filter itself, where the choice of an index sees them.
@@ -204,7 +205,7 @@ function add(compiled, given)
             for _, relation in ipairs(value) do
                 local clause = parse(space, relation)
                 if relation.through ~= nil then
-                    clause.can_pass = new_walk_test(clause.space, relation.through)
+                    add_passage_test(clause, relation.through)
                 end
                 add_clause(compiled, clause, {relation.filter or {}}, relation.access)
             end

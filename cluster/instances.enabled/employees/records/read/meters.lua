@@ -14,6 +14,7 @@ local garbage = require('records.storage.garbage')
 local hot_loops = require('records.values.hot_loops')
 local long_read_queue = require('records.read.long_read_queue')
 local long_reads = require('records.storage.long_reads')
+local rule_memory = require('records.read.rule_memory')
 local slices = require('records.storage.slices')
 local yield_points = require('records.values.yield_points')
 
@@ -45,6 +46,8 @@ local STEPS_PER_CHECK = 16
 ---@field yield_count integer
 ---@field waits_first boolean? See meters.long().
 ---@field moment Moment? The rows that the read sees. Nil for the present rows.
+---@field mark ReadMark? The mark of those rows, if the request has one.
+---@field memory RuleMemory? Only for the rules of a write.
 ---@field keeping_up Slice? See keep_up().
 ---@field should_stop boolean True if the read should end at the next key from which it can be continued.
 ---@field can_borrow boolean See read/cursors.lua.
@@ -117,18 +120,20 @@ function meters.defer()
     error({is_deferred = true}, 0)
 end
 
---- Returns a table for results about `subject` that are valid during this read.
+--- Returns a table for results about `subject` that are valid during this read. The copies of a rule's relation share it.
 function Meter:cache(subject)
-    local cache = self.caches[subject]
+    local key = subject.rule_key or subject
+    local cache = self.caches[key]
     if cache == nil then
         cache = {}
-        self.caches[subject] = cache
+        self.caches[key] = cache
     end
     return cache
 end
 
 ---@class RelationState What a read has found out about all matches of a relation. Unlike a cache, it lasts until the read ends.
 ---@field list RelatedValues?
+---@field findings Findings? The part that other meters can use.
 ---@field id_set IdSet|false|nil Replaces the list of a large space. False if its ids do not fit into a set.
 ---@field exceeded_max integer? The list needs more related rows than this.
 ---@field lookup_steps integer The steps that blocks have spent on lookups for lack of the list.
@@ -142,10 +147,12 @@ end
 ---@return RelationState
 function Meter:state_of(relation)
     self.relation_states = self.relation_states or {}
-    local state = self.relation_states[relation]
+    local key = relation.rule_key or relation
+    local state = self.relation_states[key]
     if state == nil then
-        state = {lookup_steps = 0, rows_read = 0}
-        self.relation_states[relation] = state
+        local findings = rule_memory.open(relation, self)
+        state = {lookup_steps = 0, rows_read = 0, findings = findings, list = findings and findings.list}
+        self.relation_states[key] = state
     end
     return state
 end

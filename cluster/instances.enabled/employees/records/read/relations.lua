@@ -4,8 +4,8 @@
 --
 -- With `is_recursive`, the related rows of a related row are related too, whether or not that row matches: these are the descendants
 -- in a tree if `is_list`, and else the ancestors. `near_index` then leads the opposite way. In a rule, the relation has a `limit`
--- (read/rule_walks.lua). It can then also have the filter `through`, which becomes `can_pass(row, meter)`: the walk ends at a row that
--- fails it.
+-- (read/rule_walks.lua). It can then also have the filter `through`, and `can_pass(row, meter)` for it: the walk ends at a row that
+-- fails it. Each relation of a rule has a `rule_key` (read/repeated_rules.lua).
 local buckets = require('records.catalog.buckets')
 local columns = require('records.blocks.columns')
 local consistency = require('records.read.consistency')
@@ -130,6 +130,15 @@ function relations.is_listed(relation, key, meter)
     return list ~= nil and list.is_listed[key] == true
 end
 
+-- Returns whether a value has a match, or nil if the listed matches do not tell.
+function relations.decide_by_list(relation, key, meter)
+    local list = meter:state_of(relation).list
+    if list ~= nil and (list.is_listed[key] or relations.can_list(relation)) then
+        return list.is_listed[key] == true
+    end
+    return nil
+end
+
 -- Opens a cursor over the related rows with a value. A list can be long, so an index of the filter on its rows is used as well.
 function relations.open_related(relation, value, meter)
     local related_filter = relation.filters[1]
@@ -144,7 +153,7 @@ function relations.open_related(relation, value, meter)
     return cursors.open(relation.index, {value}, relation.index.equal, meter)
 end
 
--- Counts a row that a one-to-many relation is about to read. Returns true if that is needless, because all matches of
+-- Counts a row or a lookup of a one-to-many relation. Returns true if that is needless, because all matches of
 -- the relation are listed.
 function relations.is_settled_by_listing(relation, meter)
     -- A walk down a tree can read most of its space for a single value.
@@ -181,6 +190,10 @@ local function find_match(relation, value, meter, examine)
 
     local cursor = relations.open_related(relation, value, meter)
     local other = cursor:next()
+    if not other and relations.can_list(relation) then
+        -- A list also saves the lookups that find nothing, as for the shares of most folders.
+        relations.is_settled_by_listing(relation, meter)
+    end
     while other do
         if relations.is_settled_by_listing(relation, meter) then
             return relations.is_listed(relation, relations.key_of(relation, value), meter)
@@ -232,9 +245,13 @@ function relations.has_match(relation, value, meter, examine)
     elseif relation.is_recursive then
         return walk(relation, value, meter, examine)
     end
-    local known, key = meter:cache(relation.original or relation), relations.key_of(relation, value)
+    local known, key = meter:cache(relation), relations.key_of(relation, value)
     if known[key] == nil then
-        known[key] = relations.is_listed(relation, key, meter) or find_match(relation, value, meter, examine)
+        local is_match = relations.decide_by_list(relation, key, meter)
+        if is_match == nil then
+            is_match = find_match(relation, value, meter, examine)
+        end
+        known[key] = is_match
     end
     return known[key]
 end

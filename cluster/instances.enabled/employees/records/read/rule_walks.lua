@@ -2,7 +2,9 @@
 -- that must fail no request of other users. So an overlong walk has the result that denies its row, which the gateway names.
 --
 -- A walk goes on beyond the limit, and records its length from each value. A scan thus reads a long chain once, and not once for each row.
+local cursors = require('records.read.cursors')
 local relations = require('records.read.relations')
+local rule_memory = require('records.read.rule_memory')
 
 local rule_walks = {}
 
@@ -10,11 +12,16 @@ local rule_walks = {}
 ---@field levels integer
 ---@field matches_beyond boolean The result of a walk that needs more levels.
 
+---@class WalkedValues The values from which a walk is complete, by relations.key_of().
+---@field distances table<any, number> The levels to a matching row. Infinite if there is none.
+---@field lengths table<any, number> The levels to the last row. Only with `matches_beyond`.
+---@field count integer
+
 ---@class RuleWalk
 ---@field relation table
 ---@field meter Meter
----@field distances table<any, number> By relations.key_of(): the levels to a matching row. Infinite if there is none.
----@field lengths table<any, number> By relations.key_of(): the levels to the last row.
+---@field findings Findings
+---@field walked WalkedValues
 ---@field path WalkLevel[]
 ---@field is_on_path table<any, true>
 
@@ -30,7 +37,7 @@ local function enter_level(walk, value, key)
     local level = {key = key, distance = math.huge, length = 0}
     walk.meter:step()
     if relations.is_lookup(walk.relation, value, walk.meter) then
-        level.row = relations.look_up(walk.relation, value, walk.meter)
+        level.row = cursors.look_up(walk.relation.index.handle, value, walk.meter)
     else
         level.cursor = relations.open_related(walk.relation, value, walk.meter)
     end
@@ -49,8 +56,13 @@ end
 local function leave_level(walk)
     local level = table.remove(walk.path)
     walk.is_on_path[level.key] = nil
-    walk.distances[level.key] = level.distance
-    walk.lengths[level.key] = level.length
+    local walked = walk.walked
+    walked.distances[level.key] = level.distance
+    if walk.relation.limit.matches_beyond then
+        walked.lengths[level.key] = level.length
+    end
+    walked.count = walked.count + 1
+    rule_memory.note_growth(walk.findings, 1)
     if #walk.path > 0 then
         add_branch(walk.path[#walk.path], level.distance, level.length)
     end
@@ -81,8 +93,9 @@ local function pass_row(walk, level, row)
         return add_branch(level, math.huge, 0)
     end
     local key = relations.key_of(walk.relation, value)
-    if walk.distances[key] ~= nil then
-        add_branch(level, walk.distances[key], walk.lengths[key])
+    local walked = walk.walked
+    if walked.distances[key] ~= nil then
+        add_branch(level, walked.distances[key], walked.lengths[key] or 0)
     elseif walk.is_on_path[key] then
         -- In a cycle, a walk up has seen all ancestors when it comes round. A walk down has not seen all branches yet.
         add_branch(level, math.huge, walk.relation.is_list and math.huge or 0)
@@ -94,17 +107,20 @@ end
 ---@param meter Meter
 ---@return RuleWalk
 local function new_walk(relation, meter)
-    local results = meter:cache(relation.limit)
-    results.distances = results.distances or {}
-    results.lengths = results.lengths or {}
-    return {relation = relation, meter = meter, distances = results.distances, lengths = results.lengths, path = {}, is_on_path = {}}
+    local findings = meter:state_of(relation).findings
+    ---@cast findings -nil
+    if findings.walked == nil or findings.walked.count > rule_memory.MAX_VALUES then
+        findings.walked = {distances = {}, lengths = {}, count = 0}
+    end
+    return {relation = relation, meter = meter, findings = findings, walked = findings.walked, path = {}, is_on_path = {}}
 end
 
 ---@param meter Meter
 local function find_match(relation, value, meter, examine)
     local walk = new_walk(relation, meter)
     local key = relations.key_of(relation, value)
-    if walk.distances[key] == nil then
+    local walked = walk.walked
+    if walked.distances[key] == nil then
         enter_level(walk, value, key)
     end
 
@@ -126,7 +142,7 @@ local function find_match(relation, value, meter, examine)
     end
 
     local limit = relation.limit
-    return walk.distances[key] <= limit.levels or (limit.matches_beyond and walk.lengths[key] > limit.levels)
+    return walked.distances[key] <= limit.levels or (limit.matches_beyond and walked.lengths[key] > limit.levels)
 end
 
 --- Like relations.has_match(), for a relation with a `limit`.
@@ -136,7 +152,11 @@ function rule_walks.has_match(relation, value, meter, examine)
     local known = meter:cache(relation)
     local key = relations.key_of(relation, value)
     if known[key] == nil then
-        known[key] = relations.is_listed(relation, key, meter) or find_match(relation, value, meter, examine)
+        local is_match = relations.decide_by_list(relation, key, meter)
+        if is_match == nil then
+            is_match = find_match(relation, value, meter, examine)
+        end
+        known[key] = is_match
     end
     return known[key]
 end

@@ -39,8 +39,10 @@ function rules.list_if_cheaper(relation, rows_read, meter)
 end
 
 -- Returns a meter that raises {exceeded} after MAX_ROWS rows.
-function rules.new_meter()
+---@param memory RuleMemory? What earlier meters have found out about the present rows.
+function rules.new_meter(memory)
     local meter = meters.bounded({rows = rules.MAX_ROWS, seconds = math.huge})
+    meter.memory = memory
     meter.list_if_cheaper = rules.list_if_cheaper
     meter.has_no_planner = true
     return meter
@@ -76,8 +78,9 @@ function rules.prepare(compiled_filter, meter)
     relations.visit(compiled_filter, function(relation)
         rules.prepare(relation.filters[1], meter)
         local values = relation.is_list and sources.find_related_values(relation, FEW_ROWS, meter)
-        if values then
-            local cache = meter:cache(relation.original or relation)
+        local cache = meter:cache(relation)
+        -- A list from the memory of the meter can be long.
+        if values and #values <= MAX_LISTED_ROWS and getmetatable(cache) == nil then
             for _, value in ipairs(values) do
                 cache[relations.key_of(relation, value)] = true
             end

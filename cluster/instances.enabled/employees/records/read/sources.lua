@@ -21,6 +21,7 @@ local related_values = require('records.read.related_values')
 local relations = require('records.read.relations')
 local residuals = require('records.read.residuals')
 local row_versions = require('records.storage.row_versions')
+local rule_memory = require('records.read.rule_memory')
 local scans = require('records.read.scans')
 local sizes = require('records.read.sizes')
 local tree_lists = require('records.read.tree_lists')
@@ -383,6 +384,9 @@ end
 ---@return any[]?
 function sources.find_related_values(relation, max, meter)
     local state = meter:state_of(relation)
+    local findings = state.findings
+    -- Another read of the request can have completed the list in the meantime.
+    state.list = state.list or (findings and findings.list)
     if state.list ~= nil then
         return state.list.values
     elseif max <= (state.exceeded_max or -1) then
@@ -396,6 +400,10 @@ function sources.find_related_values(relation, max, meter)
         return nil
     end
     state.list = list
+    if findings ~= nil then
+        findings.list = list
+        rule_memory.note_growth(findings, list.count)
+    end
     return list.values
 end
 

@@ -119,7 +119,10 @@ local function clear_reference(plan, change, removal, progress)
         or constraints.find_key_against_clearing(space, changed, row, is_removed)
     if obstacle == nil then
         held_rows.note_change(space, row, changed)
-        box.space[space.name]:replace(changed)
+        local stored = box.space[space.name]:replace(changed)
+        if removal.guard ~= nil then
+            removal.guard:note_change(space, row, stored)
+        end
         -- An overlap that an earlier step has left can have hidden one from the test above.
         if space.has_ranges and progress.deferred_rows ~= nil then
             table.insert(progress.deferred_rows, {space = space, row = changed, previous = row, write = removal, is_dependent = true})
@@ -173,7 +176,7 @@ end
 -- Removes or updates all dependents of `rows`, but does not remove `rows` themselves. Returns the removed dependents for
 -- find_used(), or nil and a rejection. `progress.spent` adds up the dependents of all steps of a write. Raises the errors of
 -- triggers.
----@param removal {authors: Authors?, keeps_times: boolean?}
+---@param removal {authors: Authors?, keeps_times: boolean?, guard: Guard?}
 function dependents.release(space, rows, progress, removal)
     progress.spent = progress.spent or {rows = 0, bytes = 0}
     local plan = plan_removal(space, rows, progress.spent)
@@ -201,6 +204,9 @@ function dependents.release(space, rows, progress, removal)
         table.insert(removed, plan.cascade[i])
     end
     delete_all(removed)
+    for _, dependent in ipairs(removal.guard and removed or {}) do
+        removal.guard:note_change(dependent.space, dependent.row, nil)
+    end
     return removed
 end
 

@@ -10,12 +10,15 @@
 --
 -- A rule can have relations: conditions on related rows. They are evaluated before the first change, so that writing one row of a list
 -- cannot permit the next row. A meter (read/meters.lua) caches their results, and limits the number of related rows that are read.
+-- Steps that must see earlier steps get a new meter, which has the memory of the write (read/rule_memory.lua).
+local advice = require('records.read.advice')
 local buckets = require('records.catalog.buckets')
 local children = require('records.write.children')
 local constraints = require('records.write.constraints')
 local filter = require('records.read.filter')
 local indexes = require('records.catalog.indexes')
 local msgpack = require('msgpack')
+local outdated_findings = require('records.write.outdated_findings')
 local rejections = require('records.write.rejections')
 local relations = require('records.read.relations')
 local rules = require('records.read.rules')
@@ -26,7 +29,6 @@ local guards = {}
 local ACCESS_KEYS = validation.set({'read', 'write', 'rows', 'cases'})
 local NO_FILTERS = {}
 local NONE = {}
-local TOO_EXPENSIVE = {status = 'rejected', code = 'TOO_MANY_EXAMINED', max = rules.MAX_ROWS}
 
 ---@class WriteRules The state that all guards of one write share.
 ---@field targets table[]
@@ -37,6 +39,7 @@ local TOO_EXPENSIVE = {status = 'rejected', code = 'TOO_MANY_EXAMINED', max = ru
 ---@field reads_other_engine boolean? true if a rule reads vinyl while the write is to memtx, or the reverse: no transaction can do both
 ---@field has_clauses boolean? true if a rule is more than a list of conditions on stored fields, and so needs a meter
 ---@field meter table? has the results of the relations from before the first change
+---@field changes WrittenChange[]? the changes of this attempt since the relations were last evaluated
 
 ---@class Guard
 ---@field shared WriteRules
@@ -112,6 +115,21 @@ function Guard:check_update(space, stored, changed, id)
     return rejections.of_row(space, '_FORBIDDEN', {id = id})
 end
 
+-- Must be called for each row that a step has stored or removed, also for its dependents.
+function Guard:note_change(space, previous, row)
+    local changes = self.shared.changes
+    if changes ~= nil then
+        table.insert(changes, {space = space, previous = previous, row = row})
+    end
+end
+
+-- Must be called after steps were rolled back, if the write goes on.
+function Guard:note_rollback()
+    if self.shared.changes ~= nil then
+        self.shared.meter.memory = {}
+    end
+end
+
 -- Returns the reference fields to which a target gives a value.
 local function list_given_references(target)
     local fields = {}
@@ -161,7 +179,7 @@ end
 local function freeze_cache(relation, meter)
     local cache = meter:cache(relation)
     if getmetatable(cache) ~= nil then
-        -- rules.prepare() has already given the cache a result for every value.
+        -- rules.prepare() has already given the cache a result for every value, or another rule has the same relation.
         return
     end
 
@@ -189,23 +207,36 @@ local function cache_relations(shared, targets, meter)
             for _, row in ipairs(rows_by_space[rule.space.name] or {}) do
                 filter.matches_clause(relation, row, meter)
             end
-            freeze_cache(relation, meter)
         end)
+    end
+    -- Not earlier, because another rule can evaluate the same relation for further values.
+    for _, rule in ipairs(shared.rules_with_relations) do
+        relations.visit(rule, function(relation) freeze_cache(relation, meter) end)
     end
 end
 
 local function cache_all_relations(shared)
-    shared.meter = rules.new_meter()
+    shared.meter = rules.new_meter({})
+    if #shared.rules_with_relations > 0 then
+        shared.changes = {}
+    end
     cache_relations(shared, shared.targets, shared.meter)
 end
 
--- Calls evaluate(...). Returns a rejection if that has read too many rows or levels of a tree, otherwise nil. Raises any other error.
-local function catch_row_limit(evaluate, ...)
-    local has_succeeded, err = pcall(evaluate, ...)
+local function cache_relations_again(shared, targets, meter)
+    outdated_findings.forget(shared.rules_with_relations, shared.changes, meter)
+    shared.changes = {}
+    cache_relations(shared, targets, meter)
+end
+
+-- Calls evaluate(shared, ...). Returns a rejection if that has read too many rows or levels of a tree, or else nil. Raises other errors.
+local function catch_row_limit(evaluate, shared, ...)
+    local has_succeeded, err = pcall(evaluate, shared, ...)
     if has_succeeded then
         return nil
     elseif type(err) == 'table' and err.exceeded then
-        return table.copy(TOO_EXPENSIVE)
+        local missing_index = advice.for_rules(shared.rules_with_relations)
+        return {status = 'rejected', code = 'TOO_MANY_EXAMINED', max = rules.MAX_ROWS, missing_index = missing_index}
     elseif type(err) == 'table' and err.code == 'LIMIT_EXCEEDED' then
         return err
     end
@@ -245,12 +276,12 @@ function guards.solve_again(targets)
     end
 
     -- The new meter has an empty cache, but continues `steps`, the count of the rows that the whole write has read.
-    local meter = rules.new_meter()
+    local meter = rules.new_meter(shared.meter.memory)
     meter.steps = shared.meter.steps
     for _, target in ipairs(targets) do
         target.write.guard.meter = meter
     end
-    local rejection = catch_row_limit(cache_relations, shared, targets, meter)
+    local rejection = catch_row_limit(cache_relations_again, shared, targets, meter)
     shared.meter.steps = meter.steps
     return rejection
 end

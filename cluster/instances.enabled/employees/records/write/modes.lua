@@ -4,6 +4,7 @@ local backlogs = require('records.tasks.backlogs')
 local dry_runs = require('records.write.dry_runs')
 local given_ids = require('records.write.given_ids')
 local repeated_reads = require('records.write.repeated_reads')
+local rule_memory = require('records.read.rule_memory')
 local steps = require('records.write.steps')
 local task_turns = require('records.write.task_turns')
 local tasks_in_write = require('records.tasks.in_write')
@@ -52,7 +53,11 @@ local function new_read_scope(write)
 end
 
 local function new_read_verifier(write)
-    return repeated_reads.new_verifier(write.request.reads or {}, new_read_scope(write), write.request.used_fields or {})
+    local verify = repeated_reads.new_verifier(write.request.reads or {}, new_read_scope(write), write.request.used_fields or {})
+    if not write.step.catalog.have_rules then
+        return verify
+    end
+    return function(step_count) return rule_memory.between_steps(verify, step_count) end
 end
 
 local function apply_client_write(write)

@@ -166,6 +166,9 @@ local function add_row(space, write)
         return row
     end
     local added = box.space[space.name]:insert(binary.pack(row))
+    if write.guard ~= nil then
+        write.guard:note_change(space, nil, added)
+    end
     rejection = added and not has_key(space, row) and row_constraints.check_generated_id(space, added)
     if rejection then
         return nil, rejection

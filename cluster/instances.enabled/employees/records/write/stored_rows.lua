@@ -219,6 +219,9 @@ local function update_row(space, write, found)
     end
     held_rows.note_change(space, row, changed)
     local stored = box.space[space.name]:replace(changed)
+    if write.guard ~= nil then
+        write.guard:note_change(space, row, stored)
+    end
     deferred_ranges.note(space, write, stored, row)
     return stored, nil, row
 end
@@ -243,6 +246,9 @@ local function delete_row(space, write)
         return nil, rejection
     end
     dependents.delete(space, row)
+    if write.guard ~= nil then
+        write.guard:note_change(space, row, nil)
+    end
     -- A trigger can keep the row.
     return not (space.is_existing and indexes.get(space.name, write.key)) and row or nil
 end

@@ -121,6 +121,7 @@ local function apply_permitted_rows(transaction, separable, applied, verify_read
         if rejection ~= nil and rejection.code:endswith('_FORBIDDEN') then
             box.rollback_to_savepoint(before)
             change_log.note_rollback()
+            transaction.targets[first].write.guard:note_rollback()
             separable.is_refused[position] = true
             rejection = leave_out(transaction, first, last, applied, verify_reads)
         end
