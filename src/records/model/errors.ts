@@ -340,18 +340,6 @@ export class TooManyRelatedRowsError extends StoreError {
   }
 }
 
-/** The access rules of a write depend on more related rows than a transaction may examine. Nothing was applied. */
-export class RuleTooExpensiveError extends StoreError implements AdvisingError {
-  readonly clientMessage: string;
-
-  constructor(max: number) {
-    const problem = `The rules of a write may examine ${max} rows at most`;
-    const advice = 'index the fields that the rules compare in related rows';
-    super('LIMIT_EXCEEDED', `${problem}: ${advice}`, { limit: 'examinedRows', max });
-    this.clientMessage = `${problem}: write fewer rows at once, or ${askOperator}`;
-  }
-}
-
 const searchAdvice = {
   common: 'search for a rarer word, or narrow the filter by an indexed field',
   unindexed:

@@ -5,6 +5,7 @@ local dry_runs = require('records.write.dry_runs')
 local given_ids = require('records.write.given_ids')
 local large_reads = require('records.write.large_reads')
 local repeated_reads = require('records.write.repeated_reads')
+local rule_memory = require('records.read.rule_memory')
 local steps = require('records.write.steps')
 local task_turns = require('records.write.task_turns')
 local tasks_in_write = require('records.tasks.in_write')
@@ -49,12 +50,20 @@ local function authorize(write)
     return write.step.authorize and write.step.authorize()
 end
 
+local function new_read_verifier(write)
+    local verify = repeated_reads.new_verifier(write)
+    if not write.step.catalog.have_rules then
+        return verify
+    end
+    return function(step_count) return rule_memory.between_steps(verify, step_count) end
+end
+
 local function apply_client_write(write)
     return authorize(write) or steps.apply_whole(write.step, {})
 end
 
 local function verify_and_apply(write)
-    local verify_reads = repeated_reads.new_verifier(write)
+    local verify_reads = new_read_verifier(write)
     local rejection = verify_reads(0) or authorize(write)
     local new_tasks
     if not rejection and write.request.tasks ~= nil then
@@ -93,7 +102,7 @@ end
 
 -- Runs only if no outcome is stored. Verifies the reads, and raises its reply, so that the reply is not stored.
 local function apply_probe(write)
-    local verify_reads = repeated_reads.new_verifier(write)
+    local verify_reads = new_read_verifier(write)
     verify_reads(0)
     if write.step.transaction and not authorize(write) then
         transactions.apply_steps(write.step.transaction, verify_reads)

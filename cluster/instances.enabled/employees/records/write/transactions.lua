@@ -124,6 +124,7 @@ local function apply_permitted_rows(transaction, separable, applied, verify_read
         if rejection ~= nil and rejection.code:endswith('_FORBIDDEN') then
             box.rollback_to_savepoint(before)
             change_log.note_rollback()
+            transaction.targets[first].write.guard:note_rollback()
             if forget_statements ~= nil then
                 forget_statements()
             end
