@@ -14,7 +14,7 @@ import {
   listManagerQuestions,
 } from './firm.js';
 import { renderSlowdowns, renderSpeeds } from './report.js';
-import { type Timings, compareSides, createReader } from './rounds.js';
+import { type Timings, compareSides, createReader, runRounds } from './rounds.js';
 import { type Run, startGatewayWithTokens } from './site.js';
 
 const emptyRequest: Question = {
@@ -26,6 +26,8 @@ const emptyRequest: Question = {
 };
 /** The questions of a lead take about a millisecond, so they need more rounds for a steady median. */
 const leadRoundsFactor = 100;
+/** V8 has optimized the path of a request only after some thousands of them. */
+const warmUpFactor = 5;
 /** The target for ten times the rows. */
 const maxGrowth = 1.2;
 
@@ -39,13 +41,20 @@ export async function measureFirm(run: Run, releases: AsyncDisposableStack): Pro
   const lead = findLead(rowCount);
   const leadQuestions = listManagerQuestions('lead', lead);
   const leadRounds = leadRoundsFactor * run.rounds;
+  const readAs = ({ url, headers }: Caller) => createReader({ ...site, url }, { headers });
+  const warmUp = {
+    questions: leadQuestions,
+    subject: { name: gatewayName, ask: readAs(signIn(lead)) },
+    baseline: { name: 'PostgreSQL', ask: run.askPostgres },
+    rounds: warmUpFactor * leadRounds,
+  };
+  await output.terminal.showProgress('Warming up', runRounds(warmUp));
   const medians = [
     ...(await compareWithPostgres(run, derivedQuestions, { url: site.url, headers: {} })),
     ...(await compareWithPostgres(run, listManagerQuestions('head', head), signIn(head))),
     ...(await compareWithPostgres({ ...run, rounds: leadRounds }, leadQuestions, signIn(lead))),
   ];
 
-  const readAs = ({ url, headers }: Caller) => createReader({ ...site, url }, { headers });
   const askInterns = readAs(signIn(findLead(rowCount / 10)));
   const prepare = () => changeOtherRow(site);
   const subject = { name: `${format(rowCount)} rows`, ask: readAs(signIn(lead)), prepare };
