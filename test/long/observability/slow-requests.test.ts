@@ -90,6 +90,11 @@ test('a scan of many calls has one line without values, and the metric has the r
 });
 
 test.each([
+  [
+    'RangeOfShop',
+    'offers(filter: { shop: { eq: 2 }, code: { gt: "secret" } }) { totalCount }',
+    { missingIndex: { declare: 'indexes: [[shop, code]]' } },
+  ],
   ['Range', 'offers(filter: { code: { gt: "secret" } }) { totalCount }', { missingIndex: codeIndex }],
   [
     'Linearizable',

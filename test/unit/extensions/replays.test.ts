@@ -29,7 +29,7 @@ test('a read before the last step of the open run gets a dry run of its own', ()
 });
 
 test.each([
-  ['unsupported', 'Only Tarantool 3'],
+  ['unsupported', 'only on Tarantool 3'],
   ['closed', 'Other transactions'],
 ] as const)('if open runs are %s, replays explain a timeout only if they took the time', (state, reason) => {
   const { replays, replayedSteps } = runLoop(state);

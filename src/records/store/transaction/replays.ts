@@ -53,7 +53,7 @@ export class Replays {
 
     const reason = this.#canStayOpen
       ? 'Other transactions have kept the leader from caching those writes'
-      : 'Only Tarantool 3 with the current role caches those writes, and only for small reads';
-    return `It reads its own writes in a loop, so the leader has repeated all earlier writes for each read. ${reason}. Read before you write, or use get`;
+      : 'The leader caches those writes only on Tarantool 3, and only while each read examines few rows';
+    return `It reads its own writes in a loop, so the leader has repeated all earlier writes for each read. ${reason}. Index the fields of its filters, read before you write, or use get`;
   }
 }

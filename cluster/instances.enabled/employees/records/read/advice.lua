@@ -211,11 +211,31 @@ local function unless_declared(space, found)
     return found
 end
 
+-- An index of a range alone would have the rows of all rooms, for a filter such as "of this room, and ending after that time".
+-- So its field follows the indexed fields that must equal a value.
+local function after_equal_fields(compiled, of_filter)
+    local is_own_field = of_filter.space == compiled.space.declared_name and #of_filter.fields == 1
+    local field = is_own_field and compiled.space.by_name[of_filter.fields[1]]
+    local ranged = field and compiled.by_number[field.number]
+    if not ranged or ranged.operands.eq ~= nil or ranged.operands['in'] ~= nil then
+        return of_filter
+    end
+    local names = {}
+    for _, one in ipairs(compiled.fields) do
+        if one.operands.eq ~= nil and has_index(compiled, one.field) then
+            table.insert(names, one.field.name)
+        end
+    end
+    table.sort(names)
+    table.insert(names, field.name)
+    return #names > 1 and {space = of_filter.space, fields = names, is_order = true} or of_filter
+end
+
 -- The index that would spare rows of a query with this plan, or nil: docs/slow-requests.md.
 function advice.missing_index(query, plan)
     local of_filter = advice.for_filter(query.filter)
     if of_filter and of_filter.can_index then
-        return of_filter
+        return after_equal_fields(query.filter, of_filter)
     elseif query.order.has_derived then
         return nil
     end
