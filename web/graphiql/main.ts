@@ -4,7 +4,7 @@ import 'graphiql/setup-workers/vite';
 import 'graphiql/style.css';
 import './page.css';
 import { StorageAPI, type Transport, type TransportRequest, type TransportResponse } from '@graphiql/toolkit';
-import { GraphiQL, HISTORY_PLUGIN, QUERY_BUILDER_PLUGIN } from 'graphiql';
+import { GraphiQL, HISTORY_PLUGIN } from 'graphiql';
 import { type ExecutionResult, getOperationAST } from 'graphql';
 import { createElement, Fragment, useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
@@ -27,6 +27,7 @@ import { findFocusedEditor, hintSelector, MonacoWatcher, repairKeyboardEntry } f
 import { openStorage } from './storage.js';
 import { noteTabs, runInSelectedTab, stopOutdatedRun, type Tabs } from './tab-runs.js';
 import { gatewayEndpoint, openTransport, post, type RunOperation } from './transport.js';
+import { confirmClosing, TypedTextGuard } from './typed-text.js';
 import { parseIntrospection } from './worker-schema.js';
 
 /** Simulates GraphiQL's keyboard shortcut. Passing a new `transport` would close the open page of the documentation. */
@@ -95,8 +96,11 @@ function onTabChange(tabs: Tabs): void {
   );
 }
 
-/** The plugin for collections is left out: it stores and exports the headers of a tab, in which a user types real tokens. */
-const plugins = [HISTORY_PLUGIN, QUERY_BUILDER_PLUGIN];
+/**
+ * Two plugins are left out. That for collections stores and exports the headers of a tab, in which a user types real tokens. The query
+ * builder prints the query anew, which erases its comments, or all of it after a syntax error.
+ */
+const plugins = [HISTORY_PLUGIN];
 
 const otherPages = [
   { href: './', name: 'Console' },
@@ -148,7 +152,9 @@ if (root !== null) {
 
   const defaultTabs = examples.map(({ query, variables = null }) => ({ query, variables }));
   const brand = createElement(PageLinks);
-  const editor = createElement(GraphiQL, { transport, storage, plugins, brand, defaultTabs, onTabChange });
+  const confirmCloseTab = (index: number) => confirmClosing(index, defaultTabs);
+  const props = { transport, storage, plugins, brand, defaultTabs, onTabChange, confirmCloseTab };
+  const editor = createElement(GraphiQL, props, createElement(TypedTextGuard));
   createRoot(root).render(createElement(Fragment, null, createElement(MonacoWatcher), editor));
   ignoreRepeatedPresses('.graphiql-execute-button-primary');
   repairKeys({ hintSelector, findFocusedEditor, stopOutdatedRun });

@@ -23,7 +23,7 @@ export function MonacoWatcher(): null {
   return null;
 }
 
-function listWritableEditors() {
+export function listWritableEditors() {
   const editors = monaco?.editor.getEditors() ?? [];
   return editors.filter((editor) => editor.getRawOptions().readOnly !== true);
 }

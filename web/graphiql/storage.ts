@@ -26,6 +26,8 @@ const chooseStorage = (key: string): Storage => (textKeys.has(key) ? sessionStor
 export function openStorage(): GraphiqlStorage {
   const lists = new Map<string, ConcurrentList<Item>>();
   selectLastUsedTab();
+  // The page has no control that could leave a stored view "Table": see page.css.
+  localStorage.removeItem('graphiql:responseView');
 
   return {
     getItem(key) {

@@ -67,7 +67,9 @@ const listClasses = (path: string): string[] => read(path).match(/\.graphiql-[a-
 
 test('GraphiQL has the CSS classes that its page selects', () => {
   const known = new Set(listClasses('node_modules/graphiql/dist/style.css'));
-  const selected = ['web/graphiql/main.ts', 'web/graphiql/page.css'].flatMap(listClasses);
+  const selected = ['web/graphiql/main.ts', 'web/graphiql/typed-text.ts', 'web/graphiql/page.css'].flatMap(
+    listClasses,
+  );
   expect(selected).not.toEqual([]);
   expect(selected.filter((name) => !known.has(name))).toEqual([]);
 });

@@ -4,7 +4,6 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { declareManySpaces } from '../../../../tools/testkit/many-spaces.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useBrowser } from '../../../support/browser/browser.js';
-import { asGraphiql } from '../../../support/browser/graphiql.js';
 import { useCluster } from '../../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../../support/gateway.js';
 
@@ -102,18 +101,6 @@ test.for(editors)(
     await page.getByText('Loading the schema').waitFor({ state: 'detached' });
   },
 );
-
-test('the query builder of GraphiQL adds a field to a query', async () => {
-  const { page, run, seesResult } = await asGraphiql(
-    await open(`${gateway.url}/graphiql?query={__typename}`),
-  );
-  await page.getByRole('button', { name: 'Show Query Builder' }).click();
-  await page.getByRole('textbox', { name: 'Filter fields' }).pressSequentially('bjRec');
-  await page.getByRole('button', { name: 'Expand bjRecords', exact: true }).click();
-  await page.getByRole('checkbox', { name: 'Toggle totalCount' }).click();
-  await run();
-  await seesResult(/"bjRecords": \{\s+"totalCount": 0/);
-});
 
 test('the tab Schema of Playground shows and downloads the text of the gateway', async () => {
   const { page } = await open(`${gateway.url}/playground`);
