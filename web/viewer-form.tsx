@@ -8,6 +8,7 @@ import {
   type Viewer,
   type ViewerChoices,
 } from './viewer.js';
+import './viewer-form.css';
 
 interface ViewerFormProps {
   /** The current viewer; null if no viewer has been chosen. */
@@ -43,6 +44,9 @@ export function ViewerForm({ viewer, hasVisitors, onChoose }: ViewerFormProps) {
       }}
     >
       <SampleUsers choices={choices} onChoose={choose} />
+      {choices.hasMoreSubjects === true && (
+        <p class="hint">These are only the first users. For another user, enter the subject.</p>
+      )}
       <label class="field">
         Subject
         <input name="sub" defaultValue={user?.sub ?? ''} placeholder="ann" autocomplete="off" required />
@@ -188,11 +192,18 @@ interface CheckboxesProps {
   readonly user: User | null;
 }
 
+/** A longer list scrolls, so that the buttons of the dialog stay within reach. */
+const maxUnscrolledValues = 24;
+
 function Checkboxes({ name, legend, values, user }: CheckboxesProps) {
   if (values.length === 0) return null;
+  const isLong = values.length > maxUnscrolledValues;
   return (
-    <fieldset>
-      <legend>{legend}</legend>
+    <fieldset class={isLong ? 'long' : undefined}>
+      <legend>
+        {legend}
+        {isLong && ` (scroll to see all ${values.length})`}
+      </legend>
       {values.map((value) => (
         <label key={value}>
           <input type="checkbox" name={name} value={value} defaultChecked={user?.[name].includes(value)} />{' '}

@@ -32,6 +32,8 @@ export interface ViewerChoices {
   readonly permissions: readonly string[];
   /** Some users that the stored rows name. Any other subject is valid too. */
   readonly subjects?: readonly string[];
+  /** True if the rows can name users that `subjects` lacks. */
+  readonly hasMoreSubjects?: boolean;
 }
 
 /** The name of the claim in which a development token carries its viewer. */

@@ -48,8 +48,8 @@ export function addLocalTokenRoutes(
   });
 
   app.get(tokenPath, { preHandler: requireUnrestrictedClient }, async (request, reply) => {
-    const subjects = await readSampleSubjects(createPageContext(request, reply, options));
-    return { ...tokens.choices, subjects };
+    const samples = await readSampleSubjects(createPageContext(request, reply, options));
+    return { ...tokens.choices, ...samples };
   });
 
   app.get(refusedSavePath, { preHandler: requireUnrestrictedClient }, () => ({

@@ -13,8 +13,14 @@ const rowsPerField = 100;
 /** The dialog waits for the subjects, but is of use without them. */
 const timeLimitMs = 2_000;
 
+interface SampleSubjects {
+  readonly subjects: readonly string[];
+  /** True if the rows name further subjects, or can do so because not all rows were read. */
+  readonly hasMoreSubjects: boolean;
+}
+
 /** Resolves to a few stored values of the fields that rules compare with the claim `sub`. Skips spaces that cannot be read now. */
-export async function readSampleSubjects({ spaces, store }: RecordContext): Promise<readonly string[]> {
+export async function readSampleSubjects({ spaces, store }: RecordContext): Promise<SampleSubjects> {
   const reads = [...collectSubjectFields(spaces)].map(async ([field, space]) => {
     const read = createFirstRowsRead({ space, filter: everyRow, mode: leaderMode }, rowsPerField);
     const { rows } = await store.withTimeLimit(timeLimitMs).read(read);
@@ -23,7 +29,13 @@ export async function readSampleSubjects({ spaces, store }: RecordContext): Prom
   const results = await Promise.allSettled(reads);
   const subjects = new Set(results.flatMap((result) => (result.status === 'fulfilled' ? result.value : [])));
   subjects.delete('');
-  return [...subjects].slice(0, maxSubjects);
+  const hasUnreadRows = results.some(
+    (result) => result.status === 'rejected' || result.value.length === rowsPerField,
+  );
+  return {
+    subjects: [...subjects].slice(0, maxSubjects),
+    hasMoreSubjects: subjects.size > maxSubjects || hasUnreadRows,
+  };
 }
 
 function collectSubjectFields(spaces: readonly Space[]): ReadonlyMap<SpaceField, Space> {

@@ -163,6 +163,7 @@ describe('/local/token', () => {
       roles: ['hr'],
       permissions: ['default', ...permissions],
       subjects: [],
+      hasMoreSubjects: false,
     });
     const authorization = `Bearer ${(await ask(gateway, ann)).body.token}`;
     const { body } = await gateway.post('{ employee(id: 1) { name salary } }', {}, { authorization });
