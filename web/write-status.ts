@@ -11,6 +11,9 @@ const outagePollIntervalMs = 500;
 /** The route reads memory only, so a gateway that needs longer serves no write either. */
 const timeoutMs = 5_000;
 
+/** A poll that takes longer was held up, for example by the browser's limit of connections, and its result is out of date. */
+const slowPollMs = 1_000;
+
 const waitingAdvice = 'Requests wait, and can fail. This page recovers by itself.';
 
 /** What a page says during an outage. */
@@ -29,26 +32,46 @@ export const writeOutageTexts: Readonly<Record<WriteOutage, { headline: string; 
   },
 };
 
+interface WatchOptions {
+  readonly signal?: AbortSignal;
+  /** Says whether a subscription of the page shows writable leaders now. That counts more than a slow poll. */
+  readonly seesLeaders?: () => boolean;
+}
+
 /**
  * Polls while the tab is visible, until the signal aborts. Calls `onChange` when two polls in a row have found an outage, when its
  * kind changes, and with null when it is over.
  */
 export async function watchWriteOutage(
   onChange: (outage: WriteOutage | null) => void,
-  signal?: AbortSignal,
+  { signal, seesLeaders = () => false }: WatchOptions = {},
 ): Promise<void> {
   let lastFound: WriteOutage | null = null;
   let reported: WriteOutage | null = null;
 
-  for (;;) {
-    const found: WriteOutage | null = document.hidden ? lastFound : await pollWriteOutage();
+  function record(found: WriteOutage | null): void {
     if (signal?.aborted === true) return;
-
     const confirmed = lastFound === null ? null : found;
     if (confirmed !== reported) onChange(confirmed);
     reported = confirmed;
     lastFound = found;
-    await sleep(found === null ? pollIntervalMs : outagePollIntervalMs);
+  }
+
+  async function poll(): Promise<void> {
+    let isSlow = false;
+    const timer = setInterval(() => {
+      isSlow = true;
+      if (seesLeaders()) record(null);
+    }, slowPollMs);
+    const found = await pollWriteOutage();
+    clearInterval(timer);
+    record(isSlow && seesLeaders() ? null : found);
+  }
+
+  for (;;) {
+    if (!document.hidden) await poll();
+    if (signal?.aborted === true) return;
+    await sleep(lastFound === null ? pollIntervalMs : outagePollIntervalMs);
   }
 }
 

@@ -22,3 +22,7 @@ export const initialLiveState: LiveState = {
   receivedAt: 0,
   writeOutage: null,
 };
+
+/** True if the current snapshot shows that each replica set accepts writes. */
+export const hasWritableLeaders = ({ link, snapshot }: LiveState): boolean =>
+  link === 'live' && snapshot?.topologies.every(({ writable }) => writable) === true;

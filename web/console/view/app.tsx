@@ -6,7 +6,7 @@ import { usePageAccess, ViewAs } from '../../view-as.js';
 import { watchWriteOutage } from '../../write-status.js';
 import { watchCluster } from '../api/watch-cluster.js';
 import type { ConsoleAddress } from '../state/address.js';
-import { initialLiveState, type LiveState } from '../state/live-state.js';
+import { hasWritableLeaders, initialLiveState, type LiveState } from '../state/live-state.js';
 import { describeChange } from '../state/messages.js';
 import { Button } from './button.js';
 import { DataView } from './data-view.js';
@@ -89,9 +89,16 @@ function useLiveClusterState(): LiveState {
   const [live, setLive] = useState(initialLiveState);
   useEffect(() => {
     const unmounted = new AbortController();
-    const applyChanges = (changes: Partial<LiveState>) => setLive((before) => ({ ...before, ...changes }));
+    let current = initialLiveState;
+    function applyChanges(changes: Partial<LiveState>): void {
+      current = { ...current, ...changes };
+      setLive(current);
+    }
     void watchCluster(applyChanges, unmounted.signal);
-    void watchWriteOutage((writeOutage) => applyChanges({ writeOutage }), unmounted.signal);
+    void watchWriteOutage((writeOutage) => applyChanges({ writeOutage }), {
+      signal: unmounted.signal,
+      seesLeaders: () => hasWritableLeaders(current),
+    });
     return () => unmounted.abort();
   }, []);
   return live;

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { startGateway as startOnFakeNodes } from '../../../contract/http/gateway-under-test.js';
 import { useBrowser } from '../../../support/browser/browser.js';
-import { untilFeed } from '../../../support/browser/console-page.js';
+import { untilFeed, untilLeader } from '../../../support/browser/console-page.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
 import { startGateway } from '../../../support/gateway.js';
 
@@ -63,4 +63,19 @@ test('when an outage ends, the list reads again without its pause', async () => 
   await page.getByRole('alert').getByText('Refused').waitFor();
   isFailing = false;
   await untilFeed(page, 'Live');
+});
+
+test('a slow poll claims no outage while the page sees the leader', async () => {
+  const gateway = await startOnFakeNodes();
+  onTestFinished(() => gateway.stop());
+  const { page } = await open(gateway.url, { intercepts: true });
+  await untilLeader(page);
+  await page.route('**/write-status.json', (route) => route.fulfill({ json: { writable: 'none' } }));
+  await page.getByTestId('link').getByText('Writes blocked').waitFor();
+
+  // From now on, no poll gets a response.
+  await page.route('**/write-status.json', () => undefined);
+  await page.getByTestId('link').getByText('Online').waitFor();
+  for (let polls = 0; polls < 2; polls++) await page.waitForRequest('**/write-status.json');
+  expect(await page.getByTestId('write-outage').innerText()).toBe('');
 });
