@@ -143,6 +143,15 @@ export const Snapshots: TypedOperation<{ readonly snapshot: Snapshot }, never> =
   text: `subscription Snapshots { snapshot: topologySnapshots { at topologies ${topologySelection} history ${changeSelection} } }`,
 };
 
+/** The gateway keeps at most 1,000 changes of each replica set. */
+export const LeadershipHistory: TypedOperation<
+  Pick<Snapshot, 'history'>,
+  { readonly shard: string | null }
+> = {
+  name: 'LeadershipHistory',
+  text: `query LeadershipHistory($shard: String) { history: leadershipHistory(last: 1000, shard: $shard) ${changeSelection} }`,
+};
+
 export const TransferLeadership: TypedOperation<object, { readonly to: string }> = {
   name: 'TransferLeadership',
   text: 'mutation TransferLeadership($to: String!) { transferLeadership(to: $to) { term } }',

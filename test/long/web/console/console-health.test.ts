@@ -85,3 +85,23 @@ test('the stopwatch of an outage includes the time before the loss was noticed',
   await page.getByTestId('no-leader').getByText('no leader for 2 h').waitFor();
   await page.getByTestId('leaderless-time').getByText('2 h').waitFor();
 });
+
+test.each(['light', 'dark'] as const)(
+  'the console lists all changes of leadership on request (%s)',
+  async (colorScheme) => {
+    for (let round = 0; round < 24; round++)
+      gateway.replicaSet.elect(round % 2 === 0 ? 'instance002' : 'instance001', { leaderlessMs: 100 });
+    const { page } = await visit(`${gateway.url}/#view=cluster`, { colorScheme, height: 1100 });
+    const changes = page.getByRole('list', { name: 'Changes of leadership' }).getByRole('listitem');
+    await changes.first().waitFor();
+    expect(await changes.count()).toBe(8);
+    await savePicture(page, `leadership-${colorScheme}`);
+
+    await page.getByRole('button', { name: 'Show older changes' }).click();
+    await changes.getByText('term 2', { exact: true }).waitFor();
+    expect(await changes.count()).toBe(25);
+    gateway.replicaSet.elect('instance003', { leaderlessMs: 100 });
+    await changes.first().getByText('instance003').waitFor();
+    expect(await changes.count()).toBe(26);
+  },
+);

@@ -1,12 +1,17 @@
-import type { LeadershipHistoryEntry } from '../../graphql/operations.js';
+import { useEffect, useState } from 'preact/hooks';
+import { queryGateway } from '../../api/query.js';
+import { LeadershipHistory, type LeadershipHistoryEntry } from '../../graphql/operations.js';
+import { ApiError } from '../../graphql/response.js';
 import { formatTimeSpan, formatTime, splitDuration } from '../../state/format.js';
 import { toLeaderIntervals, chooseTimelineSpanMs, layOutTimeline } from '../../state/leader-intervals.js';
 import { findLastLeaderlessInterval } from '../../state/leaderless-interval.js';
 import type { LiveState } from '../../state/live-state.js';
 import { findLeaderlessStart, type ShardSnapshot } from '../../state/shard-state.js';
-import { describeCause, describeLeaderRoute, isPlannedCause } from '../../state/messages.js';
+import { describeCause, describeError, describeLeaderRoute, isPlannedCause } from '../../state/messages.js';
+import { Button } from '../button.js';
 import { useNow } from '../hooks.js';
 
+/** As many as fit beside the nodes. A button shows the others. */
 const maxListedChanges = 8;
 const stopwatchIntervalMs = 100;
 
@@ -26,7 +31,7 @@ export function LeadershipPanel({ live }: { live: LiveState<ShardSnapshot> }) {
         <>
           <LeaderlessTime snapshot={snapshot} since={findLeaderlessStart(live)} />
           {snapshot.history.length > 0 && <Timeline snapshot={snapshot} />}
-          <RecentChanges snapshot={snapshot} />
+          <RecentChanges key={snapshot.topology.shard} snapshot={snapshot} />
         </>
       )}
     </section>
@@ -116,7 +121,33 @@ function Timeline({ snapshot: { history, at } }: { snapshot: ShardSnapshot }) {
   );
 }
 
-function RecentChanges({ snapshot: { history, at } }: { snapshot: ShardSnapshot }) {
+/** While `isWanted`, loads all changes that the gateway keeps, of which a snapshot has only the last few. Null until they have arrived. */
+function useWholeHistory({ topology: { shard }, history }: ShardSnapshot, isWanted: boolean) {
+  const [result, setResult] = useState<readonly LeadershipHistoryEntry[] | ApiError | null>(null);
+  useEffect(() => {
+    if (!isWanted) return undefined;
+    const controller = new AbortController();
+    queryGateway(LeadershipHistory, { shard }, controller.signal).then(
+      (data) => setResult(data.history),
+      (reason: unknown) => {
+        // An aborted request rejects with another kind of error, which is ignored.
+        if (reason instanceof ApiError) setResult(reason);
+      },
+    );
+    return () => controller.abort();
+  }, [isWanted, shard, history.at(-1)?.at]);
+  return isWanted ? result : null;
+}
+
+function RecentChanges({ snapshot }: { snapshot: ShardSnapshot }) {
+  const { at } = snapshot;
+  const [showsAll, setShowsAll] = useState(false);
+  const whole = useWholeHistory(snapshot, showsAll);
+  const history = whole === null || whole instanceof ApiError ? snapshot.history : whole;
+  // The changes of a replica set are numbered from 1. Those of other shards can have pushed all of them out of the snapshot.
+  const oldestListed = snapshot.history.slice(-maxListedChanges)[0];
+  const hasOlder = oldestListed === undefined ? snapshot.topology.shard !== null : oldestListed.sequence > 1;
+
   const items = history.map((change, index) => (
     <li
       key={change.sequence}
@@ -132,9 +163,21 @@ function RecentChanges({ snapshot: { history, at } }: { snapshot: ShardSnapshot 
     </li>
   ));
   return (
-    <ol class="changes" aria-label="Changes of leadership, newest first">
-      {items.slice(-maxListedChanges).toReversed()}
-    </ol>
+    <>
+      <ol class="changes" aria-label="Changes of leadership, newest first">
+        {(showsAll ? items : items.slice(-maxListedChanges)).toReversed()}
+      </ol>
+      {whole instanceof ApiError && (
+        <p class="problem" role="alert">
+          Older changes can be missing. {describeError(whole)}
+        </p>
+      )}
+      {hasOlder && (
+        <Button kind="small" onPress={() => setShowsAll(!showsAll)}>
+          {showsAll ? 'Hide' : 'Show'} older changes
+        </Button>
+      )}
+    </>
   );
 }
 
