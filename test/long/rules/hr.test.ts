@@ -45,17 +45,40 @@ test.each(['light', 'dark'] as const)('a refusal has its reason at the field (%s
   await chooseSpace(page, 'Employees');
   const salary = page.locator('[data-id="2"] [data-field=salary]');
   await salary.press('7');
-  await salary.getByText('A change needs the permission employees:write.').waitFor();
+  await salary.getByText('Your administrator can give you the permission “employees:write”.').waitFor();
   await savePicture(page, `refused-cell-${colorScheme}`);
 
   await page.goto(`${project.url}/#space=profiles&edit=new`);
   await page.locator('dialog [name=employeeId]').fill('Ann Berg');
   await page.keyboard.press('Enter');
   const field = page.locator('.form-field', { has: page.locator('[name=employeeId]') });
-  await field.getByText('Nothing was changed. Rules limit which profiles you may see').waitFor();
-  await field.getByText('For your administrator: spaces.profiles.read (employee: by_hr_or_self)').waitFor();
+  expect(await field.getByRole('alert').innerText()).toBe(
+    'You are not allowed to make this change. Nothing was changed. You may change only certain profiles.',
+  );
   await savePicture(page, `refused-form-${colorScheme}`);
 });
+
+test.each(['light', 'dark'] as const)(
+  'a user without the history is told so, also before a removal (%s)',
+  async (colorScheme) => {
+    const { page } = await open(await project.waitForViewAsLink(), { colorScheme });
+    await page.getByRole('button', { name: 'bob' }).click();
+    await chooseSpace(page, 'Profiles');
+    await page.getByRole('button', { name: 'Add profile' }).click();
+    await page.locator('dialog [name=employeeId]').pressSequentially('Bob Conti\n');
+    await page.getByRole('link', { name: 'was added' }).click();
+    await page.getByText('You may not see earlier versions, or put them back.').waitFor();
+    await savePicture(page, `hidden-history-${colorScheme}`);
+
+    await page.getByRole('button', { name: 'Remove' }).click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByText(/^This deletes profile \d \(Employee: Bob Conti\)\.$/).waitFor();
+    await dialog.getByText('You cannot undo this yourself.').waitFor();
+    await savePicture(page, `removal-${colorScheme}`);
+    await dialog.getByRole('button', { name: 'Remove' }).click();
+    await page.getByText('was removed').waitFor();
+  },
+);
 
 test('an empty list has one text, whether or not it has hidden rows', async () => {
   const { page } = await open(await project.waitForViewAsLink());
@@ -98,6 +121,29 @@ test('the requests of the README show each user their part of the pay', async ()
   expect(await bob.post(dashboard)).toMatchObject(withPay(null, '6000.00'));
   expect(await bob.codesOf(payroll)).toEqual(['FORBIDDEN']);
   expect(await pat.codesOf(payroll)).toEqual([]);
+});
+
+test('"View as" says when it lists only some of the users', async () => {
+  const hint = 'These are only the first users';
+  const { page: before } = await open(await project.waitForViewAsLink());
+  await before.getByRole('button', { name: 'max' }).waitFor();
+  expect(await before.getByText(hint).count()).toBe(0);
+  const permissions = before.getByRole('group', { name: 'Permissions', exact: true });
+  const [list, last] = await Promise.all(
+    [permissions, permissions.locator('label').last()].map((part) => part.boundingBox()),
+  );
+  expect(last?.y).toBeLessThan((list?.y ?? 0) + (list?.height ?? 0));
+
+  const pat = await project.signIn(tokenCommands.split('\n')[1] ?? '');
+  for (const login of ['uma', 'vic', 'wes', 'zoe']) {
+    const input = `login: "${login}", name: "${login}", position: "Seller", departmentId: 2, salary: "1"`;
+    expect(await pat.codesOf(`mutation { addEmployee(input: { ${input} }) { bookmark } }`)).toEqual([]);
+  }
+  for (const colorScheme of ['light', 'dark'] as const) {
+    const { page } = await open(await project.waitForViewAsLink(), { colorScheme });
+    await page.getByText(hint).waitFor();
+    await savePicture(page, `view-as-${colorScheme}`);
+  }
 });
 
 test('check finds nothing in the rules', async () => {

@@ -1,7 +1,7 @@
 import type { FieldDescription } from '../../spaces.js';
 import { getCellValue, type ApiRow } from '../graphql/records.js';
 import { isDenied } from './denials.js';
-import { explainRules } from './rule-sentences.js';
+import { explainRefusal } from './rule-sentences.js';
 import { formatValue, parseInputText } from './values.js';
 
 /* Decides which values the constraints `immutable` and `transitions` leave to a field, so that the console offers no others. */
@@ -38,10 +38,10 @@ function listAllowedInRow(field: FieldDescription, row: ApiRow | null): readonly
   return [String(storedValue), ...nextValues];
 }
 
-/** Names the permission or the rules that keep the user from changing a field. */
+/** Says what keeps the user from changing a field. */
 export function explainRefusedChange({ updateRequirement }: FieldDescription): string {
   if (updateRequirement === undefined) return 'Cannot be changed.';
-  return `You may not change this value.${explainRules(updateRequirement) || ` ${updateRequirement}`}`;
+  return `You may not change this value.${explainRefusal(updateRequirement)}`;
 }
 
 /** Says why a constraint or a row-level rule forbids every change of a stored value. Null if neither does. */

@@ -1,7 +1,7 @@
 import type { SpaceDescription } from '../../spaces.js';
 import { listTitles, rewordCondition } from './violations.js';
 
-/** Rewords the message of an import, which has no name of a constraint, but ends with the gateway's reason. */
+/** Rewords the message of an import about a constraint or a rule. It has no name of a constraint, but ends with the gateway's reason. */
 export function rewordImportViolation(message: string, space: SpaceDescription): string {
   const replaceEnd = (end: string, newEnd: string) => message.slice(0, -end.length) + newEnd;
 
@@ -15,5 +15,5 @@ export function rewordImportViolation(message: string, space: SpaceDescription):
       if (message.endsWith(end)) return replaceEnd(end, `same ${listTitles(constraint.sharedFields, space)}`);
     }
   }
-  return message;
+  return message.replace('the rules do not let your token write it', 'you may write only certain rows');
 }

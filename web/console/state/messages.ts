@@ -9,7 +9,7 @@ import type {
 import type { ApiError } from '../graphql/response.js';
 import { formatTimeSpan } from './format.js';
 import type { LiveState } from './live-state.js';
-import { explainRules } from './rule-sentences.js';
+import { explainRefusal } from './rule-sentences.js';
 
 /*
  * The messages with which the console describes the cluster and errors. A topology is the state of one replica set, and a sharded cluster
@@ -174,10 +174,32 @@ const inUseDetailsPattern = /(, or to|: see) .*/;
 const outagePattern = /^(?:No leader|No reply|There is no leader|The deadline (?:passed|of the operation))/;
 
 /** Replaces the gateway's message about an outage with plain words. Returns any other message unchanged. */
-export function rewordOutage(message: string): string {
+function rewordOutage(message: string): string {
   if (!outagePattern.test(message)) return message;
   return `The database is unavailable${message.includes('disk is full') ? ', because a disk is full' : ''}`;
 }
+
+/** Returns the sentences for a request that the user may not send. A refusal of another kind, such as of the page's origin, keeps its text. */
+function describeForbidden(message: string): string {
+  const reason = explainRefusal(message);
+  return reason === '' ? `No permission: ${message}.` : `You are not allowed to do this.${reason}`;
+}
+
+/** Like `describeError`, for the failure of an import, an export or a command for tasks, of which only the message is known. */
+export const describeFailure = (message: string): string =>
+  explainRefusal(message) === '' ? rewordOutage(message) : describeForbidden(message);
+
+/** The errors whose messages from the gateway speak of its configuration, or of the API. */
+const plainSentencesByCode: Readonly<Record<string, string>> = {
+  CHANGES_NOT_RECORDED: 'Changes of these rows are not recorded.',
+  DEADLINE_EXCEEDED: 'This takes too long. Narrow the filter.',
+  FILTER_TOO_EXPENSIVE: 'This filter or order has to look at too many rows. Narrow the filter.',
+  GRAPHQL_VALIDATION_FAILED: 'This page is out of date. Reload the page.',
+  IDEMPOTENCY_KEY_REUSED: 'An earlier attempt may have been saved. Reload the page, and check the data.',
+  INTERNAL_SERVER_ERROR: 'Something went wrong on the server. Tell your administrator.',
+  NODE_OUTDATED: 'An update of the database is not finished. Try again later, or tell your administrator.',
+  TASK_QUEUE_FULL: 'Too much background work is waiting. Nothing was changed. Try again later.',
+};
 
 /** Returns a message for the user that says what went wrong, and what to do. */
 export function describeError({ code, message, reason }: ApiError): string {
@@ -185,7 +207,7 @@ export function describeError({ code, message, reason }: ApiError): string {
   const thisRow = `This ${rowType.toLowerCase().replaceAll('_', ' ')}`;
 
   if (code.endsWith('_FORBIDDEN'))
-    return `You are not allowed to make this change. Nothing was changed.${explainRules(message)}`;
+    return `You are not allowed to make this change. Nothing was changed.${explainRefusal(message)}`;
 
   switch (rowProblem ?? code) {
     case 'CHANGED':
@@ -194,7 +216,7 @@ export function describeError({ code, message, reason }: ApiError): string {
       return 'This value is already taken.';
     case 'IN_USE': {
       const details = inUseDetailsPattern.exec(message)?.[0] ?? '';
-      return `${thisRow} is in use: other rows refer to it${details}.`;
+      return `${thisRow} is in use: other rows refer to it${details.replaceAll('_', ' ')}.`;
     }
     case 'NOT_FOUND':
       return `${thisRow} no longer exists.`;
@@ -207,21 +229,15 @@ export function describeError({ code, message, reason }: ApiError): string {
     case 'OVERLOADED':
       return 'The gateway is overloaded. Nothing was changed.';
     case 'FORBIDDEN':
-      return `No permission: ${message}.`;
-    case 'DEADLINE_EXCEEDED':
-      return 'The query scans too many rows. Narrow the filter.';
+      return describeForbidden(message);
     case 'BAD_USER_INPUT':
     case 'CONSTRAINT_VIOLATED':
       // `reason` is the problem without the name of the input, such as `must not be blank`.
       return reason === null ? `${message}.` : formatReasonAsSentence(reason);
     case 'NOT_AVAILABLE':
       return message;
-    case 'GRAPHQL_VALIDATION_FAILED':
-      return 'This page and the gateway differ in their version or declaration. Reload the page.';
-    case 'INTERNAL_SERVER_ERROR':
-      return 'Internal error. See the gateway log.';
     default:
-      return `${message}.`;
+      return plainSentencesByCode[code] ?? `${message}.`;
   }
 }
 

@@ -160,7 +160,7 @@ test('a row offers no write that a rule refuses, and a hidden value does not loo
   await untilTexts(page, '[data-field=title][aria-readonly=true]', 'Closed,Fixed');
   await page.locator('[data-id="3"] [data-field=title]').press('x');
   await page
-    .getByText('Rules limit which tickets you may change, and in which tickets you may set “title”.')
+    .getByText('You may change only certain tickets. You may set “title” only in certain tickets.')
     .waitFor();
   await caller.post('mutation { updateTicket(input: { id: 1, isOpen: false }) { bookmark } }');
   await untilTexts(page, '.actions button', 'Remove Open,Remove Closed,Edit Fixed');

@@ -4,7 +4,7 @@ import { ApiError } from '../../graphql/response.js';
 import { listFilterFields, findConditionProblem } from '../../state/conditions.js';
 import { formatCount } from '../../state/format.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
-import { rewordOutage } from '../../state/messages.js';
+import { describeFailure } from '../../state/messages.js';
 import '../../style/files.css';
 import { Button } from '../button.js';
 import { Dialog } from '../dialog.js';
@@ -127,7 +127,7 @@ function useExport(list: ConsoleListRequest, onSuccess: (message: string) => voi
       onSuccess(`Exported ${name}`);
     } catch (error) {
       setReceivedBytes(null);
-      if (error instanceof ApiError) setFailure(`No file was saved. ${rewordOutage(error.message)}`);
+      if (error instanceof ApiError) setFailure(`No file was saved. ${describeFailure(error.message)}`);
       else if (!unmounted.signal.aborted) throw error;
     }
   }

@@ -9,7 +9,7 @@ import { getTokenState } from '../../../token-store.js';
 import { type FileRequest, uploadImport } from '../../api/files.js';
 import { newIdempotencyKey } from '../../api/mutate.js';
 import { ApiError } from '../../graphql/response.js';
-import { rewordOutage } from '../../state/messages.js';
+import { describeFailure } from '../../state/messages.js';
 
 /** The query parameters of an import request. A flag is set with the empty string. */
 export type UploadParameters = Readonly<Record<string, string>>;
@@ -192,7 +192,7 @@ async function runUpload(
             updateState({ summedProblems: [...state.summedProblems, event] });
           break;
         case 'failed':
-          failure = rewordOutage(event.message);
+          failure = describeFailure(event.message);
           hasTokenExpired = event.code === 'UNAUTHENTICATED';
           break;
         case 'done': {
@@ -206,7 +206,7 @@ async function runUpload(
       }
     }
   } catch (error) {
-    if (error instanceof ApiError) failure = rewordOutage(error.message);
+    if (error instanceof ApiError) failure = describeFailure(error.message);
     else if (!request.signal.aborted) throw error;
   }
 

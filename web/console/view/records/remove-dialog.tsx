@@ -1,10 +1,11 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
 import { buildRemoveManyMutation } from '../../graphql/bulk-mutations.js';
-import { type ApiRow, buildRowMutation, type WritePayload, getCellValue } from '../../graphql/records.js';
+import { type ApiRow, buildRowMutation, type WritePayload } from '../../graphql/records.js';
 import type { ApiError } from '../../graphql/response.js';
 import { describeError } from '../../state/messages.js';
-import { formatValue, formatRowName } from '../../state/values.js';
+import { describeUndoOfRemoval, identifyRow, nameRowInList } from '../../state/removal.js';
+import { formatRowName } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
 import { PendingNotice } from '../pending-notice.js';
 import { useMutation } from '../use-mutation.js';
@@ -16,7 +17,7 @@ interface Props extends RowDialogProps {
 
 /** Asks for confirmation and removes one or more rows. Also says what happens to the rows that refer to them. */
 export function RemoveDialog(props: Props) {
-  const { space, live, onFinish, onCancel } = props;
+  const { space, rows, live, onFinish, onCancel } = props;
   const { name, details, isPending, error, explainError, remove } = useRemoval(props);
   const removedDependents = space.dependents.removed.map(camelCaseToWords).join(', ');
   const clearedDependents = space.dependents.cleared.map(camelCaseToWords).join(', ');
@@ -31,6 +32,7 @@ export function RemoveDialog(props: Props) {
       <p>This deletes {details.join(', ')}.</p>
       {removedDependents !== '' && <p>It also deletes the related {removedDependents}.</p>}
       {clearedDependents !== '' && <p>Related {clearedDependents} lose their reference.</p>}
+      <p class="muted">{describeUndoOfRemoval(space, rows.length)}</p>
       {error !== null && (
         <p class="problem" role="alert">
           {explainError(error)}
@@ -126,18 +128,14 @@ function planRemoval(space: SpaceDescription, rows: readonly ApiRow[]) {
       operation: buildRemoveManyMutation(space),
       input: { [space.many]: rows.map(({ id }) => ({ id })) },
       name: `${rows.length} ${camelCaseToWords(space.many)}`,
-      details: rows.map((row) => formatRowName(space, row)),
+      details: rows.map((row) => nameRowInList(space, row)),
     };
   }
 
-  const stringFields = space.fields.filter(
-    (field) => field.type === 'String' && getCellValue(onlyRow, field) !== null,
-  );
-  const stringValues = stringFields.map((field) => formatValue(onlyRow, field));
   return {
     operation: buildRowMutation('remove', space),
     input: { id: onlyRow.id },
     name: formatRowName(space, onlyRow),
-    details: [`${camelCaseToWords(space.one)} ${onlyRow.id}`, ...stringValues],
+    details: [identifyRow(space, onlyRow)],
   };
 }

@@ -49,10 +49,9 @@ export function openFormWithVersion(
     );
   if (row === null && cleared.length > 0)
     sentences.push(`Cleared references of ${cleared.map(camelCaseToWords).join(', ')} stay empty.`);
-  // `undo` takes a row that was put back for another row with a reused id, and leaves its former children alone.
   if (row === null && removed.length + cleared.length > 0)
     sentences.push(
-      `To get them back too, do not save. Run the command “undo ${space.declaredName} --transaction ${lastTransaction}” instead: it cannot bring them back after you save.`,
+      `To get them back too, cancel, and ask your administrator to run “undo ${space.declaredName} --transaction ${lastTransaction}”.`,
     );
 
   writeDraft(draftName, { edits, children: {}, changes: {}, origin: sentences.join(' ') });

@@ -7,6 +7,7 @@ import { unescapeRowId } from '../../state/address.js';
 import { allowsAction } from '../../state/denials.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import { describeError } from '../../state/messages.js';
+import { advisePermission } from '../../state/rule-sentences.js';
 import { formatFieldTitle } from '../../state/values.js';
 import { formatChangeTime, listDifferingFields, planPutBack } from '../../state/versions.js';
 import { Button } from '../button.js';
@@ -44,6 +45,16 @@ export function RowHistory(props: Props) {
     </section>
   );
 }
+
+/** Takes the place of the history for a user who may not see it. */
+export const HiddenHistory = () => (
+  <section aria-label="History" class="row-history">
+    <h4>History</h4>
+    <p class="muted">
+      You may not see earlier versions, or put them back. {advisePermission('history:view')}
+    </p>
+  </section>
+);
 
 interface EntryProps extends Props {
   readonly change: RowHistoryEntry;

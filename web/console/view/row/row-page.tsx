@@ -21,7 +21,7 @@ import { useRowWithDenials } from '../use-denials.js';
 import { ChildRows } from './child-rows.js';
 import { EmptyLists, useEmptyListNames } from './empty-lists.js';
 import { PlaceInTree } from './place-in-tree.js';
-import { RowHistory } from './row-history.js';
+import { HiddenHistory, RowHistory } from './row-history.js';
 import { FieldValues } from './row-value.js';
 import '../../style/row.css';
 
@@ -95,6 +95,7 @@ function RowPageContent({ restartCount, onActivity, ...request }: Props) {
         </>
       )}
       {family !== null && space.history !== undefined && <RowHistory {...request} row={row} />}
+      {family !== null && space.history === undefined && <HiddenHistory />}
     </article>
   );
 }

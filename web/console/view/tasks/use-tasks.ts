@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { ConsoleTask, TaskCommand, TasksOverview } from '../../../../src/tasks/admin/model.js';
 import { fetchTasks, runTaskCommand } from '../../api/tasks.js';
 import { formatCountWithNoun } from '../../state/format.js';
-import { rewordOutage } from '../../state/messages.js';
+import { describeFailure } from '../../state/messages.js';
 import { describeTaskResult, type TaskFilter } from '../../state/tasks.js';
 
 export interface TaskNotice {
@@ -13,7 +13,7 @@ export interface TaskNotice {
 
 const toProblem = (error: unknown): TaskNotice => ({
   tone: 'problem',
-  text: error instanceof Error ? rewordOutage(error.message) : String(error),
+  text: error instanceof Error ? describeFailure(error.message) : String(error),
 });
 
 const progressIntervalMs = 1_000;
