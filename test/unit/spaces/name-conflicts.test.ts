@@ -8,11 +8,7 @@ import { describeSpaces } from '../../../src/records/api/description.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 import { snakeCase, type SpaceNames } from '../../../src/records/model/names.js';
 import { pluralize } from '../../../src/records/model/plurals.js';
-import {
-  buildListQuery,
-  buildRowMutation,
-  buildSuggestionsQuery,
-} from '../../../web/console/graphql/records.js';
+import { buildListQuery, buildRowMutation, buildRowsQuery } from '../../../web/console/graphql/records.js';
 import { Dice } from '../../support/dice.js';
 import { declare } from '../../support/spaces.js';
 
@@ -120,7 +116,7 @@ test('the console uses the names of the types that have given way', () => {
 
   const operations = described.flatMap((space) => [
     buildListQuery(space),
-    buildSuggestionsQuery(space),
+    buildRowsQuery(space, 10),
     ...(['add', 'update', 'remove'] as const).map((kind) => buildRowMutation(kind, space)),
   ]);
   expect(operations.flatMap(({ text }) => validate(schema, parse(text)))).toEqual([]);

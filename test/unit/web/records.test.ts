@@ -10,7 +10,7 @@ import {
   toLiveQueryText,
   buildRowQuery,
   buildRowMutation,
-  buildSuggestionsQuery,
+  buildRowsQuery,
 } from '../../../web/console/graphql/records.js';
 import { buildFamilyQuery } from '../../../web/console/graphql/row-queries.js';
 import { findChildLists } from '../../../web/console/state/child-forms.js';
@@ -28,7 +28,7 @@ test('the operations of every space are valid for the schema', () => {
     buildRemoveManyMutation(space),
     buildUpdateManyMutation(space),
     ...(['add', 'update', 'remove'] as const).map((kind) => buildRowMutation(kind, space)),
-    buildSuggestionsQuery(space),
+    buildRowsQuery(space, 10),
     { text: toLiveQueryText(buildFamilyQuery(space, findChildLists(space, described), { isCounted: true })) },
   ]);
   expect(operations).toHaveLength(22);

@@ -4,13 +4,13 @@
  */
 
 import { camelCaseToWords, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import { type ApiRow, buildSuggestionsQuery } from '../graphql/records.js';
+import { type ApiRow, buildRowsQuery, maxSuggestions } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
 import type { FilterVariable } from '../state/conditions.js';
 import {
   type ReferenceCandidates,
   isChoiceText,
-  selectIntendedRows,
+  selectExactMatches,
   formatChoiceText,
 } from '../state/references.js';
 import { buildRowIdFilter, buildSearchTextFilter, listSearchStrategies } from '../state/search.js';
@@ -51,7 +51,7 @@ async function queryFirstAcceptedFilter(
 ): Promise<readonly ApiRow[]> {
   for (const filter of filters) {
     try {
-      const { page } = await queryGateway(buildSuggestionsQuery(space), { filter }, signal);
+      const { page } = await queryGateway(buildRowsQuery(space, maxSuggestions), { filter }, signal);
       return page.nodes;
     } catch (error) {
       const isRefused = error instanceof ApiError && !error.retryable;
@@ -130,7 +130,6 @@ export async function findReferenceCandidates(
 
 /**
  * If the text is the id, the whole label or a unique value of exactly one row, resolves to the input text that refers to that row.
- * So it does if the search finds only one row, which Enter would have chosen from the list had the user waited for that list.
  * If no row matches, resolves to the unchanged text. Rejects with ApiError if several rows match, or the lookup fails.
  */
 export async function completeReference(
@@ -147,7 +146,7 @@ export async function completeReference(
 
   const lookup = { field, space, text, sharedValues };
   const candidates = await findReferenceCandidates(lookup, signal);
-  const matches = selectIntendedRows(lookup, candidates);
+  const matches = selectExactMatches(lookup, candidates);
   if (matches[0] === undefined) return text;
   if (matches.length === 1) return formatChoiceText(field, space, matches[0]);
 

@@ -169,12 +169,13 @@ export const buildOffsetQuery = ({
 
 export const maxSuggestions = 10;
 
-/** Builds the query for the rows that the input of a reference suggests. */
-export const buildSuggestionsQuery = (
+/** Builds the query for the first rows that match a filter, such as those that the input of a reference suggests. */
+export const buildRowsQuery = (
   space: SpaceDescription,
+  count: number,
 ): TypedOperation<{ readonly page: Pick<ListPage, 'nodes'> }, { readonly filter: object }> => ({
   name: 'Search',
-  text: `query Search($filter: ${space.supportTypes.filter}) { page: ${space.many}(first: ${maxSuggestions}, filter: $filter) { nodes { ${buildRowSelection(space)} } } }`,
+  text: `query Search($filter: ${space.supportTypes.filter}) { page: ${space.many}(first: ${count}, filter: $filter) { nodes { ${buildRowSelection(space)} } } }`,
 });
 
 /** Builds the mutation of one row, such as `addEmployee`. */

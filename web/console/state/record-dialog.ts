@@ -1,5 +1,6 @@
-import type { FieldDescription, SpaceDescription } from '../../spaces.js';
+import { camelCaseToWords, type FieldDescription, type SpaceDescription } from '../../spaces.js';
 import { type ApiRow, getCellValue } from '../graphql/records.js';
+import type { ChildList } from '../graphql/row-queries.js';
 import type { ConsoleAddress } from './address.js';
 import { isHiddenValue } from './denials.js';
 import {
@@ -26,6 +27,17 @@ export function describeEmptyInput({ row }: RowFormState, field: FieldDescriptio
   if (defaultValue === null || defaultValue === '') return field.isRequired ? null : 'optional';
   if (typeof defaultValue === 'boolean') return `default: ${defaultValue ? 'Yes' : 'No'}`;
   return `default: ${defaultValue}`;
+}
+
+/**
+ * Returns the words after "Add" on the button for a new child. They include the list, as in `employee to reports`, if the type alone
+ * could also mean the parent, or a child in another list.
+ */
+export function nameNewChild(parent: SpaceDescription, { name, space }: ChildList): string {
+  const noun = camelCaseToWords(space.one);
+  const listCount = parent.referrers.filter(({ many }) => many === space.many).length;
+  const isAmbiguous = space.many === parent.many || listCount > 1;
+  return isAmbiguous ? `${noun} to ${camelCaseToWords(name)}` : noun;
 }
 
 /** Returns the initial texts of a new row: the values that the filter of the list requires, so that the row appears in that list. */

@@ -5,6 +5,9 @@ import { formatRowLabel, formatRowName, formatReferenceText } from './values.js'
 /*
  * Interprets the text in the input of a reference field, where a user types or picks a suggested row. `space` is always the space that
  * the field refers to. The label of a row is the text that the console shows as its name.
+ *
+ * A reference gets only a row that its input names: as a choice (`12 · Research`), or by the row's id, whole label or unique value.
+ * Whatever else a search finds is only a suggestion. Only the console writes the text of a choice, so its id and its label agree.
  */
 
 /** The rows that were found for a text. */
@@ -18,9 +21,26 @@ export interface ReferenceCandidates {
 /** True if the field refers to rows whose ids are generated integers. */
 const hasGeneratedIds = (field: FieldDescription): boolean => field.input === 'id';
 
+const choicePattern = /^\s*(?<id>-?\d+) · (?<label>.*)$/s;
+
 /** True for a string such as `12 · Research`, as `formatChoiceText` writes it for a generated id. */
 export const isChoiceText = (field: FieldDescription, text: string): boolean =>
-  hasGeneratedIds(field) && /^\s*\d+ · /.test(text);
+  hasGeneratedIds(field) && choicePattern.test(text);
+
+/**
+ * Returns the text that an input keeps after the user has typed. An edited choice is no choice any more, because its id and its label
+ * could mean different rows. Only the edited part stays: the label, or the id if the label is as before.
+ */
+export function keepTypedPart(
+  field: FieldDescription,
+  { before, typed }: { readonly before: string; readonly typed: string },
+): string {
+  if (!isChoiceText(field, typed)) return typed;
+  const { id = '', label = '' } = choicePattern.exec(typed)?.groups ?? {};
+  if (before.endsWith(` · ${label}`)) return id;
+  // The label can itself look like a choice.
+  return keepTypedPart(field, { before, typed: label });
+}
 
 /**
  * Returns the input text for a picked row: `12 · Research` for a generated id. Any other id stands alone, because it could itself
@@ -51,16 +71,4 @@ export function selectExactMatches(
     return uniqueFields.some((uniqueField) => equalsText(getCellValue(row, uniqueField)));
   });
   return rowWithId === undefined ? matchingRows : [rowWithId, ...matchingRows];
-}
-
-/** Returns the exact matches, or else the only row that the search has found. */
-export function selectIntendedRows(
-  lookup: { field: FieldDescription; space: SpaceDescription; text: string },
-  candidates: ReferenceCandidates,
-): readonly ApiRow[] {
-  const exactMatches = selectExactMatches(lookup, candidates);
-  // A mistyped id must be refused, and not choose a row that has this number in another field.
-  const isNumber = /^\s*\d+\s*$/.test(lookup.text);
-  const isOnlyCompletion = exactMatches.length === 0 && candidates.others.length === 1 && !isNumber;
-  return isOnlyCompletion ? candidates.others : exactMatches;
 }

@@ -374,7 +374,7 @@ test('a player whom another user has moved is put in only after the user has see
   expect(await read()).toMatchObject({ player: { teamId: null } });
 });
 
-test('Enter before the suggestions have arrived puts in the only match, never guesses, and Save waits for it', async () => {
+test('Enter before the suggestions have arrived puts in the row with this name, never guesses, and Save waits for it', async () => {
   await gateway.ask(`mutation {
     a: addPlayer(input: { name: "Eva" }) { bookmark }
     b: addPlayer(input: { name: "Evelyn" }) { bookmark }
@@ -398,7 +398,7 @@ test('Enter before the suggestions have arrived puts in the only match, never gu
     await released;
     return route.continue();
   });
-  await input.pressSequentially('Evel\nFlo\n');
+  await input.pressSequentially('Evelyn\nFlo\n');
   await page.getByRole('button', { name: 'Save', exact: true }).press('Enter');
   events.emit('release');
   await page.getByText('Put in: 2 players (Evelyn, Flo)').waitFor();
@@ -467,7 +467,7 @@ test('the history marks what differs, and puts a version back, also of a removed
   await history.getByText('Removed by').waitFor();
   await putBackNewest();
   await page.getByText('The album tracks that were removed with it do not return.').waitFor();
-  await page.getByText(/do not save\. Run the command “undo albums --transaction \S+” instead/).waitFor();
+  await page.getByText(/ask your administrator to run “undo albums --transaction \S+”/).waitFor();
   await savePicture(page, 'forms-put-back');
   await save(page);
   await page.getByRole('heading', { name: 'Kind of Blue' }).waitFor();

@@ -132,24 +132,24 @@ describe('a search in a space with a full-text index', () => {
 });
 
 describe('Enter before the suggestions of a reference have arrived', () => {
-  test('chooses the only match in a cell, but never guesses', async () => {
+  test('chooses the row with this name in a cell, but never guesses', async () => {
     const page = await open('employees');
     await cell(page, 1, 'departmentId').click({ position: { x: 60, y: 10 } });
-    await page.keyboard.type('Eng\nS\n77\n');
+    await page.keyboard.type('engineering\nS\n77\n');
     await cell(page, 2, 'departmentId').getByText('Choose one from the list').waitFor();
     await cell(page, 3, 'departmentId').getByText('Does not exist').waitFor();
     await untilColumn(page, 'departmentId', 'Engineering,S,77,Sales,Sales');
   });
 
-  test('chooses the only match in a form, and in a filter', async () => {
+  test('chooses the row with this name in a form, and in a filter', async () => {
     const page = await open('employees&edit=3');
-    await page.locator('dialog [name=departmentId]').fill('Eng');
-    await page.locator('dialog [name=managerId]').fill('erg');
+    await page.locator('dialog [name=departmentId]').fill('Engineering');
+    await page.locator('dialog [name=managerId]').fill('ann berg');
     await page.keyboard.press('Enter');
     await untilColumn(page, 'managerId', '–,Ann Berg,Ann Berg,–,–');
     await page.getByRole('link', { name: 'Eve Dahl was changed' }).waitFor();
 
-    await (await addFilter(page, 'Department', 'is')).fill('Eng');
+    await (await addFilter(page, 'Department', 'is')).fill('Engineering');
     await page.keyboard.press('Enter');
     await untilColumn(page, 'name', 'Eve Dahl');
   });

@@ -155,6 +155,8 @@ test('a second tap edits a cell, and Enter accepts the only suggestion', async (
   await maker.getByRole('combobox').fill('Bol');
   await poll(() => page.getByRole('listbox').getByRole('option').allTextContents()).toEqual(['2 · Bolt ']);
   await press(page, 'Enter');
+  expect(await maker.getByRole('combobox').inputValue()).toBe('2 · Bolt');
+  await press(page, 'Enter');
   await poll(async () => (await stored('makerId', 3))[2]).toBe('2');
 });
 

@@ -11,6 +11,7 @@ import { formatCount } from '../../state/format.js';
 import { formatFieldTitle } from '../../state/values.js';
 import { rewordImportViolation } from '../../state/import-violations.js';
 import { rewordAdvice } from './dialog-wording.js';
+import { useLabeledPreview } from './use-labeled-preview.js';
 
 const phaseLabels = { read: 'Reading', check: 'Checking', write: 'Importing' };
 
@@ -124,7 +125,8 @@ interface PreviewTableProps extends ProblemTableProps {
   readonly preview: ImportPreview;
 }
 
-function PreviewTable({ space, preview: { columns, rows }, problems, addedLines }: PreviewTableProps) {
+function PreviewTable({ space, preview, problems, addedLines }: PreviewTableProps) {
+  const { columns, rows } = useLabeledPreview(space, preview);
   // A row has `changes` only if it matches a stored row.
   const matchesStoredRows = rows.some(({ changes }) => changes !== undefined);
   const hasProblemAt = (line: number, header: string) =>

@@ -15,10 +15,12 @@ interface Props extends ChoiceLimits {
   readonly onInput: ValueInputProps['onInput'];
 }
 
-/** The input for one field of a form, with its label and its error message. */
+/** The input for one field of a form, with its label, its description and its error message. */
 export function LabeledInput({ field, prefix = '', value, placeholder, problem, onInput, ...limits }: Props) {
   const name = prefix + field.name;
   const problemId = `${name}-problem`;
+  const descriptionId = `${name}-description`;
+  const describingIds = [problem && problemId, field.description && descriptionId].filter(Boolean);
   return (
     <div class="field">
       <label for={`field-${name}`}>{formatFieldTitle(field)}</label>
@@ -28,16 +30,20 @@ export function LabeledInput({ field, prefix = '', value, placeholder, problem, 
         name={name}
         field={field}
         value={value}
-        title={field.description ?? undefined}
         placeholder={placeholder ?? undefined}
         required={placeholder === null}
         aria-invalid={problem !== null}
-        aria-describedby={problem === null ? undefined : problemId}
+        aria-describedby={describingIds.join(' ') || undefined}
         onInput={onInput}
       />
       {problem !== null && (
         <p class="field-problem" id={problemId} role="alert">
           {problem}
+        </p>
+      )}
+      {field.description !== null && (
+        <p class="field-note" id={descriptionId}>
+          {field.description}
         </p>
       )}
     </div>

@@ -7,6 +7,7 @@ import { listChildForms, canChangeChildren } from '../../state/child-forms.js';
 import { describeSavedChildren } from '../../state/family-saving.js';
 import { chooseFormLists, maxListsWithoutSearch } from '../../state/name-search.js';
 import { listOrphanedInput } from '../../state/orphaned-input.js';
+import { nameNewChild } from '../../state/record-dialog.js';
 import { type Edits, listEditableFields, dropVersionEdits } from '../../state/record-form.js';
 import { formatIdAndLabel, formatRowName } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
@@ -161,6 +162,7 @@ function FamilyInputs({ form, revision }: { readonly form: RecordFormState; read
           {list.can.add && (
             <NewChildren
               list={list}
+              childName={nameNewChild(family.space, list)}
               childForms={listChildForms(family, list)}
               problems={problems}
               hasHeading={canChangeChildren(list)}

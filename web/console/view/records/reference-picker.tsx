@@ -4,7 +4,7 @@ import type { ReferenceLookup } from '../../api/find-rows.js';
 import type { ApiRow } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import { describeError } from '../../state/messages.js';
-import { isChoiceText, selectExactMatches, formatChoiceText } from '../../state/references.js';
+import { isChoiceText, keepTypedPart, selectExactMatches, formatChoiceText } from '../../state/references.js';
 import { formatRowName } from '../../state/values.js';
 import { lazy } from '../lazy.js';
 import { type RowLookupResult, useRowLookup } from './use-row-lookup.js';
@@ -17,6 +17,8 @@ interface Props extends ValueInputProps, Pick<ChoiceLimits, 'sharedValues'> {
   readonly space: SpaceDescription;
   /** Says whether a row that was found is suggested. By default, all are. */
   readonly isOffered?: (row: ApiRow) => boolean;
+  /** True if the text is saved as soon as the focus leaves the input, as in a table cell. */
+  readonly savesOnLeave?: boolean | undefined;
 }
 
 /**
@@ -28,6 +30,7 @@ export function ReferencePicker({
   space,
   sharedValues,
   isOffered = () => true,
+  savesOnLeave = false,
   value,
   onInput,
   ...attributes
@@ -62,8 +65,8 @@ export function ReferencePicker({
         onClick={picker.open}
         onFocus={openIfInvalid}
         onBlur={picker.close}
-        onKeyDown={(event) => handlePickerKey(event, picker)}
-        onInput={({ currentTarget }) => picker.typeText(currentTarget.value)}
+        onKeyDown={(event) => handlePickerKey(event, picker, { savesOnLeave })}
+        onInput={({ currentTarget }) => picker.typeText(currentTarget)}
       />
       <span class={hasFailed ? 'chosen-row failed' : 'chosen-row'} aria-live="polite">
         {hasFailed ? `Cannot search. ${describeError(result)}` : describeMatchedRow(lookup, result)}
@@ -94,12 +97,9 @@ function usePickerState(
   const { field, space, text } = lookup;
   const [isOpen, setIsOpen] = useState(false);
   const [activeRowId, setActiveRowId] = useState<string | null>(null);
-  const [lastTypedText, setLastTypedText] = useState<string | null>(null);
 
-  // A text such as `12 · Research` needs no lookup if it was chosen from the list, or comes from a stored row. If the user has typed
-  // that text, it is looked up, because the id and the label may belong to different rows.
-  const isChosenRow = isChoiceText(field, text) && text !== lastTypedText;
-  const isUnverifiedText = text !== '' && !isChosenRow;
+  // A text such as `12 · Research` needs no lookup: it was chosen from the list, or comes from a stored row.
+  const isUnverifiedText = text !== '' && !isChoiceText(field, text);
   const result = useRowLookup(isOpen || isUnverifiedText ? lookup : null);
   const suggestions = listSuggestions(result).filter(isOffered);
   // The index is -1 if no row is active.
@@ -124,10 +124,18 @@ function usePickerState(
     setActiveRowId(row?.id ?? null);
   }
 
-  function typeText(typedText: string): void {
+  function typeText(input: HTMLInputElement): void {
+    const typed = input.value;
+    const kept = keepTypedPart(field, { before: text, typed });
+    if (kept !== typed) {
+      const isIdKept = typed.startsWith(`${kept} · `);
+      const droppedBeforeCursor = isIdKept ? 0 : typed.length - kept.length;
+      const cursor = Math.max((input.selectionStart ?? typed.length) - droppedBeforeCursor, 0);
+      input.value = kept;
+      input.setSelectionRange(cursor, cursor);
+    }
     open();
-    setLastTypedText(typedText);
-    onInput(typedText);
+    onInput(kept);
   }
 
   function choose(row: ApiRow): void {
@@ -139,6 +147,7 @@ function usePickerState(
     isOpen,
     isUnverifiedText,
     result,
+    namedRow: findNamedRow(lookup, result),
     suggestions,
     activeIndex,
     open,
@@ -150,14 +159,22 @@ function usePickerState(
 }
 
 /** Handles the keys of the combobox. Unless `preventDefault` is called, the key also acts on the surrounding dialog or table cell. */
-function handlePickerKey(event: KeyboardEvent, picker: PickerState): void {
+function handlePickerKey(
+  event: KeyboardEvent,
+  picker: PickerState,
+  { savesOnLeave }: { readonly savesOnLeave: boolean },
+): void {
   if (event.isComposing) return;
   const { key } = event;
   const activeRow = picker.suggestions[picker.activeIndex];
+  const completion = findOnlyCompletion(picker);
+  // The key that completes a text does not save it too, so that the user first sees the row in the input.
+  const isNewToUser = activeRow === undefined && completion !== undefined && completion !== picker.namedRow;
 
   if (key === 'Tab') {
-    const row = activeRow ?? findOnlyCompletion(picker);
+    const row = activeRow ?? completion;
     if (row !== undefined) picker.choose(row);
+    if (isNewToUser && savesOnLeave) event.preventDefault();
   } else if (key === 'ArrowDown' || key === 'ArrowUp') {
     picker.moveActiveRow(key === 'ArrowDown' ? 'down' : 'up');
     event.preventDefault();
@@ -168,9 +185,9 @@ function handlePickerKey(event: KeyboardEvent, picker: PickerState): void {
     picker.choose(activeRow);
     event.preventDefault();
   } else if (key === 'Enter') {
-    const row = findOnlyCompletion(picker);
-    if (row === undefined) picker.close();
-    else picker.choose(row);
+    if (completion === undefined) picker.close();
+    else picker.choose(completion);
+    if (isNewToUser) event.preventDefault();
   }
 }
 
@@ -186,12 +203,19 @@ function listSuggestions(result: RowLookupResult): readonly ApiRow[] {
   return result.withId === undefined ? result.others : [result.withId, ...result.others];
 }
 
+/** Returns the row that the text identifies. Undefined if there is not exactly one such row, or no result. */
+function findNamedRow(lookup: ReferenceLookup, result: RowLookupResult): ApiRow | undefined {
+  if (result === 'pending' || result instanceof ApiError) return undefined;
+  const rows = selectExactMatches(lookup, result);
+  return rows.length === 1 ? rows[0] : undefined;
+}
+
 /** Names the row that the text identifies. Returns '' if there is not exactly one such row, and null without a result. */
 function describeMatchedRow(lookup: ReferenceLookup, result: RowLookupResult): string | null {
   if (result === 'pending' || result instanceof ApiError) return null;
   const { field, space, text } = lookup;
-  const [row, ...otherRows] = selectExactMatches(lookup, result);
-  if (row === undefined || otherRows.length > 0) return '';
+  const row = findNamedRow(lookup, result);
+  if (row === undefined) return '';
 
   // With a generated id (input kind `id`), the input can already show the name: `12 · Research`. The name is not repeated then.
   const isAlreadyNamedInInput = field.input === 'id' && text === formatChoiceText(field, space, row);

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import '../../style/suggestions.css';
 
 interface Props {
   /** The input that the popup belongs to; null if it is not mounted. */

@@ -20,7 +20,6 @@ export interface ValueInputProps {
   readonly onInput: (value: string, chosen?: ChosenRow) => void;
   /** `search` in a filter; `text`, the default, in a form or a table cell. */
   readonly type?: 'search' | 'text';
-  readonly title?: string | undefined;
   readonly placeholder?: string | undefined;
   readonly required?: boolean;
   readonly 'aria-label'?: string;

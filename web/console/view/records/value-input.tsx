@@ -13,8 +13,13 @@ const booleanOptions: DropDownOptions = [
   ['false', 'No'],
 ];
 
+interface Props extends ValueInputProps, ChoiceLimits {
+  /** True if the text is saved as soon as the focus leaves the input, as in a table cell. */
+  readonly savesOnLeave?: boolean;
+}
+
 /** Renders the input that fits the type of a field: a reference picker, a select, a text area, a date or a text input. */
-export function ValueInput(props: ValueInputProps & ChoiceLimits) {
+export function ValueInput({ savesOnLeave, ...props }: Props) {
   const { field, value, onInput, type = 'text', allowedValues, sharedValues, ...attributes } = props;
   const { control } = getInputKind(field);
   // Another program may have stored line breaks in any string, and an `input` would drop them.
@@ -30,6 +35,7 @@ export function ValueInput(props: ValueInputProps & ChoiceLimits) {
         field={field}
         space={referencedSpace}
         sharedValues={sharedValues}
+        savesOnLeave={savesOnLeave}
         value={value}
         onInput={onInput}
       />

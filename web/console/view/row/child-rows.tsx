@@ -7,6 +7,7 @@ import { buildReferenceCondition } from '../../state/conditions.js';
 import { allowsAction, isDenied } from '../../state/denials.js';
 import { formatCount } from '../../state/format.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
+import { nameNewChild } from '../../state/record-dialog.js';
 import { hasNumberInput } from '../../state/values.js';
 import { Button } from '../button.js';
 import { FieldTitle } from '../field-title.js';
@@ -47,7 +48,7 @@ export function ChildRows(props: Props) {
             </span>
           )}
         </h4>
-        {addLink !== null && <a href={addLink}>Add {camelCaseToWords(list.space.one)}</a>}
+        {addLink !== null && <a href={addLink}>Add {nameNewChild(space, list)}</a>}
         {canChange && (
           <Button kind="small" onPress={() => openFormWithChildren(space, parent, list)}>
             Change {camelCaseToWords(list.name)}

@@ -17,6 +17,7 @@ import { type ChosenRow, listSharedValues } from '../../state/shared-values.js';
 import { formatFieldTitle, formatValue } from '../../state/values.js';
 import { Button } from '../button.js';
 import { LabeledInput } from '../records/labeled-input.js';
+import '../../style/form-fields.css';
 import '../../style/children.css';
 
 /*
@@ -114,6 +115,8 @@ function FixedValue({ title, text, reason, problem = null }: FixedValueProps) {
 
 interface NewChildrenProps {
   readonly list: ChildList;
+  /** The words after "Add" on the button. */
+  readonly childName: string;
   readonly childForms: readonly PrefixedForm[];
   readonly problems: FormProblems;
   /** True if the stored children are shown above, under a heading that names the list. */
@@ -126,7 +129,7 @@ const addButtonSelector = ':scope > button';
 const lastChildInputSelector = '.new-child:last-of-type :is(input, select, textarea)';
 
 /** The forms for the new children of one relation, with buttons that add and remove a child. */
-export function NewChildren({ list, childForms, problems, hasHeading, onEdit }: NewChildrenProps) {
+export function NewChildren({ list, childName, childForms, problems, hasHeading, onEdit }: NewChildrenProps) {
   const childEdits = childForms.map(({ form }) => form.edits);
   const fieldset = useRef<HTMLFieldSetElement>(null);
 
@@ -168,7 +171,7 @@ export function NewChildren({ list, childForms, problems, hasHeading, onEdit }: 
       ))}
       <Button kind="small" isDisabled={childEdits.length >= maxWrittenChildren} onPress={addEmptyChild}>
         Add {childEdits.length === 0 ? '' : 'another '}
-        {camelCaseToWords(list.space.one)}
+        {childName}
       </Button>
     </fieldset>
   );

@@ -5,7 +5,7 @@ import { findReferenceCandidates, type ReferenceLookup } from '../../api/find-ro
 import type { ApiRow } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import { describeError } from '../../state/messages.js';
-import { selectIntendedRows } from '../../state/references.js';
+import { selectExactMatches } from '../../state/references.js';
 
 interface Handlers {
   readonly isOffered: (row: ApiRow) => boolean;
@@ -15,7 +15,7 @@ interface Handlers {
 }
 
 /**
- * Returns a function that takes a text which the user has ended with Enter, and chooses the row that the text means, as a reference in a
+ * Returns a function that takes a text which the user has ended with Enter, and chooses the row that the text names, as a reference in a
  * cell does. The texts are looked up in their order. Meanwhile, saving the form around `element` waits, because it would omit these rows.
  */
 export function useEnteredTexts(
@@ -64,7 +64,7 @@ export function useEnteredTexts(
   return (entered) => setLookups((waiting) => [...waiting, entered]);
 }
 
-/** Resolves to the only offered row that the text means, to a sentence that says why there is no such row, or to null after an abort. */
+/** Resolves to the only offered row that the text names, to a sentence that says why there is no such row, or to null after an abort. */
 async function findIntendedRow(
   lookup: ReferenceLookup,
   isOffered: Handlers['isOffered'],
@@ -76,7 +76,7 @@ async function findIntendedRow(
       withId: withId !== undefined && isOffered(withId) ? withId : undefined,
       others: others.filter(isOffered),
     };
-    const [row, ...otherRows] = selectIntendedRows(lookup, offered);
+    const [row, ...otherRows] = selectExactMatches(lookup, offered);
     if (row !== undefined && otherRows.length === 0) return row;
 
     const hasSuggestions = offered.others.length > 0;

@@ -82,6 +82,7 @@ export function CellEditor(props: Props) {
         aria-invalid={hadProblem}
         allowedValues={listAllowedValues(field, [row])}
         sharedValues={listSharedValues({ space, form: { row, edits: {} } }, field)}
+        savesOnLeave
         onInput={setText}
       />
     </div>
