@@ -179,7 +179,8 @@ test.each(colorSchemes)(
     await dialog(page)
       .getByRole('combobox', { name: 'Manager', description: 'Can read the salary.' })
       .click();
-    await page.keyboard.type('2\t');
+    await page.keyboard.type('2');
+    await page.keyboard.press('Tab');
     await savePicture(page, `references-form-${colorScheme}`);
     await press(page, 'Add employee to reports');
     await dialog(page).getByRole('group', { name: 'Employee 1' }).waitFor();

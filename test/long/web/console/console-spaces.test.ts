@@ -70,6 +70,9 @@ test.each([1280, 375])('a department is created, assigned and filtered by (%s px
   await rowsOf(page, 'employees').filter({ hasText: title }).waitFor();
 
   await (await addFilter(page, 'Department', 'is')).fill(chosen);
+  // A pasted choice keeps only its title, which Enter looks up.
+  await page.keyboard.press('Enter');
+  await rowsOf(page, 'employees').filter({ hasText: title }).waitFor();
   await rowsOf(page, 'employees').filter({ hasText: 'John Doe' }).waitFor({ state: 'detached' });
   expect(await rowsOf(page, 'employees').count()).toBe(1);
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
