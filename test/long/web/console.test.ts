@@ -100,7 +100,7 @@ describe('employees', needs('Chromium'), () => {
     const salary = page.locator('dialog [name=salary]');
     await page.locator('dialog #salary-problem', { hasText: 'from 0 to' }).waitFor();
     expect(await salary.getAttribute('aria-invalid')).toBe('true');
-    expect(await salary.getAttribute('aria-describedby')).toBe('salary-problem');
+    expect(await salary.getAttribute('aria-describedby')).toBe('salary-problem salary-description');
     expect(await page.evaluate('document.activeElement.name')).toBe('salary');
     await fillIn(page, { salary: '7000' });
     await page.getByRole('button', { name: 'Save' }).click();
