@@ -9,8 +9,9 @@ local queries = require('records.read.queries')
 local validation = require('records.values.validation')
 
 local serializable_reads = {
-    -- The number of rows that a transaction may examine for all reads of its write: about 10 ms, in which no other write runs.
-    MAX_ROWS = 10000,
+    -- The rows that one list may examine in a transaction: about 8 ms, in which no other write runs. A scan outside of it takes a
+    -- twentieth of that time for each row.
+    MAX_LIST_ROWS = 2000,
 }
 
 ---@class TransactionAnswer
@@ -23,8 +24,8 @@ local serializable_reads = {
 ---@field bytes integer
 
 local PARSED_KINDS = {row = 'rows', page = 'page', count = 'count', groups = 'count'}
--- Custom code asks for 1,001 rows if it wants all matches, which are mostly few. A trial scan for so many rows would use up a fifth of
--- what a transaction may examine. So a page is planned for at most the rows of a GraphQL page.
+-- Custom code asks for 1,001 rows if it wants all matches, which are mostly few. A trial scan for so many rows would use up
+-- what it may examine. So a page is planned for at most the rows of a GraphQL page.
 local MAX_EXPECTED_ROWS = 201
 -- The CPU time for one read of serializable code. Its transaction holds up other writes.
 local SERIALIZABLE_SECONDS = 0.1
@@ -111,7 +112,7 @@ end
 ---@return any[]? end_key The key of the last row of a full page, unless its order has derived fields.
 function serializable_reads.answer_large(query, deadline_at)
     -- A sum of floats depends on the order of its rows, and so on the plan. Small groups get the plan that they have in a transaction.
-    local answer = query.kind == 'groups' and long_reads.run_with_pauses(serializable_reads.answer, query, serializable_reads.MAX_ROWS)
+    local answer = query.kind == 'groups' and long_reads.run_with_pauses(serializable_reads.answer, query, serializable_reads.MAX_LIST_ROWS)
     answer = answer or read_list(query, {deadline_at = deadline_at, bytes = calls.MAX_LIST_BYTES})
     local has_end = answer ~= nil and query.kind == 'page' and query.last_row and not query.order.has_derived
     return answer, has_end and orders.read_key(query.order, query.last_row) or nil

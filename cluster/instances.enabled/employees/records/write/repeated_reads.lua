@@ -18,7 +18,9 @@ local repeated_reads = {}
 local READ_KEYS = validation.set({'kind', 'request', 'result', 'bucket', 'step_count'})
 local PLAIN_ROW_KEYS = validation.set({'space', 'ids'})
 local KINDS = validation.set({'row', 'page', 'count', 'groups'})
--- Each list may examine this many rows in the transaction. Putting it off would cost more.
+-- The rows that all reads of a write may examine in its transaction.
+local MAX_ROWS = 10000
+-- After these, each list may still examine this many rows there. Putting it off would cost more.
 local FEW_ROWS = 32
 -- The `result` of a read into which the gateway has put the values of commits in flight: src/extensions/contention/pipeline.ts.
 local PREDICTED = 'predicted'
@@ -63,7 +65,7 @@ end
 --- Returns the scope for reads that must all fit into the transaction.
 ---@return ReadScope
 function repeated_reads.new_scope(catalog, is_vinyl)
-    return {catalog = catalog, engine = is_vinyl and 'vinyl' or 'memtx', rows_left = serializable_reads.MAX_ROWS}
+    return {catalog = catalog, engine = is_vinyl and 'vinyl' or 'memtx', rows_left = MAX_ROWS}
 end
 
 --- Returns the scope for the reads of a write, of any size. Call it at the start of a transaction, within large_reads.run().
@@ -89,8 +91,9 @@ local function answer_query(read, query, scope)
     local large = write and large_reads.find(write, read)
     local answer = large and large.answer
     if large == nil then
-        answer = serializable_reads.answer(query, math.max(scope.rows_left, FEW_ROWS))
-        scope.rows_left = answer and scope.rows_left - answer.examined or 0
+        local max_rows = math.min(math.max(scope.rows_left, FEW_ROWS), serializable_reads.MAX_LIST_ROWS)
+        answer = serializable_reads.answer(query, max_rows)
+        scope.rows_left = scope.rows_left - (answer and answer.examined or max_rows)
     end
     if answer ~= nil then
         return answer, nil
