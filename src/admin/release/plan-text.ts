@@ -7,13 +7,13 @@ import { releaseStages, type ReleasePlan } from './plan.js';
 
 /* Formats the plan of a release for the terminal: what a changed config.yaml would do to a running cluster. */
 
-/** The kinds of work of a step, each with its time per row, including replication. docs/performance.md has the measurements. */
+/** The kinds of work of a step, each with its time per row, including replication, as test/long/releases/kinds.test.ts measures it. */
 const workKinds = {
   scan: { microseconds: 10, text: 'reads all rows' },
   pause: { microseconds: 7, text: 'writes wait' },
   rewrite: { microseconds: 50, text: 'rewrites rows' },
   erase: { microseconds: 95, text: 'ERASES values' },
-  // Measured with ten words in a row: docs/performance.md#search.
+  // Measured with ten words in a row: test/long/reads/search/cost.test.ts.
   words: { microseconds: 100, text: 'adds all rows to the full-text index' },
 };
 

@@ -8,7 +8,7 @@ import { callerOf } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 
-/* Each kind of change, one after another, while four clients write. With FULL_SIZE, it prints the figures of docs/performance.md. */
+/* Each kind of change, one after another, while four clients write. With FULL_SIZE, it prints its times. */
 
 const isFullSize = process.env['FULL_SIZE'] !== undefined;
 const rowCount = isFullSize ? 1_000_000 : 3_000;

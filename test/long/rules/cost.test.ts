@@ -5,7 +5,7 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 
-/* The work of a node for rules by row, counted in calls and examined rows: docs/performance.md. */
+/* The work of a node for rules by row, counted in calls and examined rows. */
 
 const id = { name: 'id', type: 'unsigned' };
 const ofTenant = { tenant_id: { claim: 'tenant' } };

@@ -9,7 +9,7 @@ import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { readOnNode } from '../../support/reads.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
-/* Counts, offsets and sums as a space grows. With FULL_SIZE, it prints the figures of docs/performance.md. */
+/* Counts, offsets and sums as a space grows. With FULL_SIZE, it prints its times. */
 
 const isFullSize = process.env['FULL_SIZE'] !== undefined;
 const sizes = isFullSize ? [1_000, 100_000, 1_000_000] : [1_000, 12_000];

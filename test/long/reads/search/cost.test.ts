@@ -7,7 +7,7 @@ import { useCluster, withSettings } from '../../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../../support/gateway.js';
 import { fields, waitForIndex } from './articles.js';
 
-/* What a search costs on one node. With FULL_SIZE, it prints the figures of docs/performance.md. */
+/* What a search costs on one node. With FULL_SIZE, it prints its times. */
 
 const isFullSize = process.env['FULL_SIZE'] !== undefined;
 const sizes = isFullSize ? [1_000, 100_000, 1_000_000] : [1_000];

@@ -24,7 +24,7 @@ const recordDrawnMs = `new MutationObserver((_changes, observer) => {
   observer.disconnect();
 }).observe(document, { childList: true, subtree: true, attributes: true })`;
 
-// Prints the times for docs/performance.md: they depend on the machine, so only the size is checked.
+// Prints the times. They depend on the machine, so only the size is checked.
 test('the first view of the console loads less than 60 KiB', async () => {
   const { page } = await open(gateway.url, { script: recordDrawnMs });
   await untilLedAndLoaded(page);
