@@ -100,9 +100,10 @@ describe('without a declared cost', () => {
   });
 
   test('a serializable mutation makes as many reads as a query', async () => {
-    const getRows: Code = async (db) =>
-      (await Promise.all(times(20_000, (index) => db.employees.get(index + 1)))).length;
-    expect(await run(getRows)).toBe(20_000);
+    const count = await run(
+      async (db) => (await Promise.all(times(20_000, (index) => db.employees.get(index + 1)))).length,
+    );
+    expect(count).toBe(20_000);
   });
 
   test('a loop that starts a million reads ends at the limit', async () => {

@@ -181,6 +181,12 @@ describe('a commit verifies a large read', alsoOnTarantool2, () => {
   });
 });
 
+const addUpToFive: Code = async ({ orders }) => {
+  if ((await orders.count({ code: { eq: 'scarce' } })) >= 5) return false;
+  await orders.add({ shopId: 2, code: 'scarce', amount: 1, views: 0, note: 'text' });
+  return true;
+};
+
 describe('a large read', alsoOnTarantool2, () => {
   test.each(['serializable', 'unisolated'])('sees the earlier writes of %s code', async (mutation) => {
     const result = await runScript<keyof typeof spaces>(
@@ -228,11 +234,6 @@ describe('a large read', alsoOnTarantool2, () => {
   });
 
   test('guards a limit against the calls of two gateways', async () => {
-    const addUpToFive: Code = async ({ orders }) => {
-      if ((await orders.count({ code: { eq: 'scarce' } })) >= 5) return false;
-      await orders.add({ shopId: 2, code: 'scarce', amount: 1, views: 0, note: 'text' });
-      return true;
-    };
     const calls = Array.from({ length: 16 }, (_, index) =>
       runScript(index % 2 === 0 ? ann : annElsewhere, addUpToFive),
     );
@@ -279,9 +280,11 @@ test('code sums more rows of vinyl than fit into a reply, and guards a limit', a
 test('a refusal names the reads that have examined the most rows', async () => {
   let message = '';
   await runScript<keyof typeof spaces>(ann, async ({ orders, shops }) => {
-    for (let round = 0; message === ''; round += 1) {
-      await shops.count({ city: { eq: 'Rome' } });
-      await orders.count({ code: { eq: `x${round}` } }).catch((error: Error) => (message = error.message));
+    await shops.count({ city: { eq: 'Rome' } });
+    try {
+      for (let round = 0; round < 100; round += 1) await orders.count({ code: { eq: `x${round}` } });
+    } catch (error) {
+      message = String(error);
     }
   });
   expect(message).toMatch(

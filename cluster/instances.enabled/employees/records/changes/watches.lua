@@ -74,10 +74,13 @@ end
 ---@return Watch
 function watches.open()
     local id = fiber.id()
-    local watch = setmetatable({name = 'records.watch_' .. id, fiber_id = id, own = {}, others = {}, other_count = 0, has_gap = false}, Watch)
+    local watch = {name = 'records.watch_' .. id, fiber_id = id, own = {}, others = {}, other_count = 0, has_gap = false}
+    setmetatable(watch, Watch)
     -- A truncation runs no trigger for the rows.
     statement_triggers.set(box.space._truncate.id, function(_, _, row)
-        watch.has_gap = watch.has_gap or (row and watch.others[row[1]] ~= nil) or false
+        if row and watch.others[row[1]] ~= nil then
+            watch.has_gap = true
+        end
     end, watch.name)
     if hides_open_transactions() then
         trigger.set(COMMIT_EVENT, watch.name, function(statements) note_commit(watch, statements) end)

@@ -111,7 +111,8 @@ end
 local function encode_task(task, catalog)
     local payload = task.payload
     return {
-        id = task.id, kind = task.kind, attempt = task.attempt, depth = queue.read_depth(task), bucket = task.bucket_id, forwarded = task.forwarded,
+        id = task.id, kind = task.kind, attempt = task.attempt, depth = queue.read_depth(task),
+        bucket = task.bucket_id, forwarded = task.forwarded,
         args = payload.args, at = payload.at, change = payload.change and encode_change(payload.change, catalog), each = payload.each,
         is_tracked = payload.is_tracked, obstacle = tracking.find_obstacle(task),
     }

@@ -3,7 +3,7 @@
 --   put off    The transaction meets such a list, goes on to its last read, and is rolled back.
 --   watched    A watch (changes/watches.lua) begins to list the changes of the spaces of the list. If the list follows steps, the
 --              transaction runs once more, only to show the watch what these steps change.
---   answered   The list is read outside of a transaction, like any scan. Its moment has the rows of those steps in place of the stored rows.
+--   answered   The list is read outside of a transaction, like any scan. Its moment shows the rows that those steps have left.
 --   verified   The transaction runs again, and takes that answer, unless a change in the watch concerns the list
 --              (write/list_dependencies.lua).
 --
@@ -71,7 +71,9 @@ end
 ---@param write Write
 ---@param query Query
 function large_reads.put_off(write, read, query)
-    write.large_reads = write.large_reads or {put_off = {}, answered = {}, schema_version = binding.schema_version(), term = leadership.term()}
+    if write.large_reads == nil then
+        write.large_reads = {put_off = {}, answered = {}, schema_version = binding.schema_version(), term = leadership.term()}
+    end
     local large = {read = read, space_names = queries.list_spaces(query), space_ids = {}}
     for name in pairs(large.space_names) do
         large.space_ids[box.space[name].id] = true
