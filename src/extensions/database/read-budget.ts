@@ -1,15 +1,11 @@
 import { GraphQLError } from 'graphql';
 import { askOperator, withClientMessage } from '../../base/errors.js';
-import { readCosts, type Read, type ReadKind } from '../../records/query/read.js';
-import {
-  createRowTotals,
-  type ReadMeter,
-  type RowCounts,
-  type RowTotals,
-} from '../../records/store/operation.js';
-import { describeConditions } from '../../records/store/read-tally.js';
 import { sortDistinct } from '../../base/sort-distinct.js';
 import type { Space } from '../../records/model/space.js';
+import { describeConditions } from '../../records/query/describe-conditions.js';
+import { readCosts, type Read, type ReadKind } from '../../records/query/read.js';
+import { createRowTotals, type RowCounts, type RowTotals } from '../../records/query/row-totals.js';
+import type { ReadMeter } from '../../records/store/operation.js';
 import { getCodeKind, type DatabaseUser } from '../declaration.js';
 
 /** The limits for code that declares no `cost`. */

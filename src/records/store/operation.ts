@@ -4,6 +4,7 @@ import type { ReplicaSetView } from '../../replicaset/view.js';
 import { BytesExceededError } from '../model/errors.js';
 import type { LogEndStamp } from '../query/position.js';
 import type { ExaminedRowsTally, Read, ReadKind, ReadResults } from '../query/read.js';
+import type { RowTotals } from '../query/row-totals.js';
 import type { WriteStep } from '../query/write.js';
 import type { TemplateCache } from './batches/templates.js';
 import { GroupBudget } from './group-budget.js';
@@ -18,23 +19,6 @@ export interface ReadMeter {
   /** `read` has examined the rows, alone or together with reads that differ only in their parent or id. */
   addExamined(rows: number, read?: Read): void;
 }
-
-/** The rows that custom code has read so far. */
-export interface RowTotals {
-  readonly examined: RowCounts;
-  readonly returned: RowCounts;
-}
-
-export interface RowCounts {
-  total: number;
-  /** By a description of the reads. */
-  readonly byReads: Map<string, number>;
-}
-
-export const createRowTotals = (): RowTotals => ({
-  examined: { total: 0, byReads: new Map() },
-  returned: { total: 0, byReads: new Map() },
-});
 
 /** The deadline, limits and observers of one GraphQL operation. All reads of the operation share this object. */
 export interface StoreOperation extends ReplicaSetRequestOptions {

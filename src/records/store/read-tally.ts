@@ -3,7 +3,8 @@ import { sortDistinct } from '../../base/sort-distinct.js';
 import type { ObservedRead, ReadDescription } from '../../observability/operation-observer.js';
 import { formatIndexDeclaration } from '../model/errors.js';
 import type { Space } from '../model/space.js';
-import { everyRow, type RowFilter } from '../query/filter.js';
+import { describeConditions } from '../query/describe-conditions.js';
+import { everyRow } from '../query/filter.js';
 import type { MissingIndex, Read, ExaminedRowsTally, ReadExplanation } from '../query/read.js';
 import { areAlike } from './alike-reads.js';
 import type { StoreOperation } from './operation.js';
@@ -84,27 +85,4 @@ export class ReadTally implements ExaminedRowsTally, ObservedRead {
         : null,
     };
   }
-}
-
-/** Lists the fields and operators of a filter without their operands, such as `salary gte` or `authors.name eq`. */
-export function describeConditions(filter: RowFilter): readonly string[] {
-  const { $and = [], $or = [], $not = everyRow, $related = [], $search, ...fields } = filter;
-  const descriptions: string[] = [];
-
-  for (const [name, conditions] of Object.entries(fields)) {
-    for (const operator of Object.keys(conditions)) descriptions.push(`${name} ${operator}`);
-  }
-  for (const name of $search?.fields ?? []) descriptions.push(`${name} search`);
-  for (const nested of [...$and, ...$or]) descriptions.push(...describeConditions(nested));
-
-  if ($not !== everyRow) {
-    for (const condition of describeConditions($not)) descriptions.push(`${condition} (not)`);
-  }
-
-  for (const related of $related) {
-    const conditions = describeConditions(related.filter);
-    if (conditions.length === 0) descriptions.push(related.space);
-    for (const condition of conditions) descriptions.push(`${related.space}.${condition}`);
-  }
-  return descriptions;
 }

@@ -39,6 +39,7 @@ import { readHistory, type HistoryPage } from './changes/history.js';
 import { toRowChange, type RowChange } from './changes/row-change.js';
 import { RuleTimeline } from './changes/rule-timeline.js';
 import { followWithSleep, type FeedSubscription } from './changes/sleeping-feed.js';
+import { createRowTotals, type RowTotals } from '../query/row-totals.js';
 import { GroupBudget } from './group-budget.js';
 import { findKeyOwner } from './key-owner.js';
 import { type ExternalRead, LiveQuery, type LiveRequest } from './live/live-query.js';
@@ -51,13 +52,7 @@ import {
   type MaskedWritten,
 } from './masks.js';
 import { meterOperation, meterServices } from './metered-reads.js';
-import {
-  createRowTotals,
-  withoutMoment,
-  type ReadMeter,
-  type RowTotals,
-  type StoreOperation,
-} from './operation.js';
+import { withoutMoment, type ReadMeter, type StoreOperation } from './operation.js';
 import { PrivateFields, type CodeAccess } from './private-fields.js';
 import { runAtOneMoment } from './query-moment.js';
 import type { StoreCluster } from './reader.js';

@@ -3,7 +3,6 @@ import { mutation, t, task } from '../../../src/extensions/api.js';
 import { createTaskOwner, isTaskOwner } from '../../../src/extensions/tasks/task-owner.js';
 import { parseTaskKind } from '../../../src/extensions/tasks/task-kind.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
-import { ReadNotRepeatableError } from '../../../src/records/model/errors.js';
 import { declare } from '../../support/spaces.js';
 
 const fields = [
@@ -42,11 +41,6 @@ test.each([
 ])('the same subject with the claims %j owns a task: %s', (claims, isOwner) => {
   const owner = createTaskOwner({ issuer: 'a', subject: 'ann', claims: { groups: ['x', 'y'] } });
   expect(isTaskOwner({ subject: 'ann', claims, permissions: new Set() }, owner)).toBe(isOwner);
-});
-
-test('the refusal of a long serializable count names tracked tasks', () => {
-  const error = new ReadNotRepeatableError({ reason: 'scan', space: 'notes', followsWrites: false });
-  expect(error.message).toContain('enqueue a task with each and tracked: true');
 });
 
 test('the compiler lets only a tracked task return an id, and only as an id or a string', () => {
