@@ -62,10 +62,8 @@ test.each(['ne: "canceled"', 'eq: "paid"'])('a sum with %s covers 30,000 rows', 
   expect(Number(Object(data).orders.groups[0].sum.total)).toBe(40_000);
 });
 
-test('a serializable mutation keeps its budget', async () => {
-  await expect(gateway.ask('mutation { countOpen }')).rejects.toMatchObject({
-    codes: ['FILTER_TOO_EXPENSIVE'],
-  });
+test('a serializable mutation counts 30,000 rows by a complex filter', async () => {
+  expect(await gateway.ask('mutation { countOpen }')).toEqual({ countOpen: 0 });
 });
 
 test('a serializable mutation finds a free time after 10,100 past bookings', async () => {

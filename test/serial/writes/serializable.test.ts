@@ -149,7 +149,8 @@ test('a mutation scans more rows than its transaction can repeat', async () => {
     end`;
   await cluster().evaluate(await cluster().waitForLeader(), fill);
   expect(await call('byScan(author: "cy")')).toBe(1);
-  expect(await call('unchecked(author: "cy")')).toBe(2);
+  expect(await call('byScan(author: "Old")')).toBe('REFUSED');
+  expect(await call('unchecked(author: "cy")')).toBe(1);
 });
 
 test('reads and writes in vinyl are checked, but not together with memtx', async () => {

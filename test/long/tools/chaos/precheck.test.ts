@@ -33,7 +33,7 @@ describe('The leader', () => {
     ['two nodes are down', view([node('a'), unreachable('b'), unreachable('c')]), 'b and c of 3 nodes are'],
     ['a node has not been polled yet', view([...all.slice(1), node('a', { reach: 'unknown' })]), 'a of 3'],
     ['there is no leader', view(all, { state: 'electing', leader: null }), 'no writable leader'],
-    ['two nodes report that they lead', view(all, { state: 'split', leader: null }), 'two nodes claim'],
+    ['two nodes report that they lead', view(all, { state: 'split', leader: null }), 'two nodes report'],
     ['the others would have no quorum', view([node('a'), node('b')]), 'with 2 nodes'],
     [
       'a node has not responded for a while, although it counts as reachable',
