@@ -125,7 +125,7 @@ export const readStories: readonly Story[] = [
     rows: (size, id) => [{ space: 'factors', first: id, last: id, row: `{id, ${size}, ${size}}` }],
     request: (_size, id) => graphql(`{ factor(id: ${id}) { whole } }`),
     outcome: (size) => ({ data: { factor: { whole: String(4n * BigInt(size) ** 2n) } } }),
-    refusal: exceeded('derivedValue', 37),
+    refusal: exceeded('derivedValue', 64),
   },
   {
     stated: 'a derived number',
