@@ -13,12 +13,12 @@ local watches = {}
 ---@class Statement
 ---@field previous Tuple? Nil for an insertion.
 ---@field row Tuple? Nil for a removal.
----@field same_as Statement? For write/large_reads.lua.
+---@field same_as Statement? A statement of an earlier transaction that has left the same row. Set by write/large_reads.lua.
 
 ---@alias StatementLists table<integer, Statement[]> By the id of the space.
 
 ---@class Watch
----@field name string Of its triggers.
+---@field name string The name of the triggers of the watch.
 ---@field fiber_id integer
 ---@field own StatementLists
 ---@field others StatementLists

@@ -154,7 +154,10 @@ local function new_totals(aggregation)
 end
 
 local function find_max_values(query, meter)
-    local are_adjacent = not meter.is_whole and query.order ~= nil and query.order[1] == query.groups.by[1]
+    if meter.is_whole then
+        return MAX_VALUES
+    end
+    local are_adjacent = query.order ~= nil and query.order[1] == query.groups.by[1]
     -- Each call evaluates its relations anew.
     return are_adjacent and not query.filter.has_relations and MAX_ADJACENT_VALUES or MAX_VALUES
 end

@@ -12,6 +12,7 @@ local serializable_reads = {
     -- The rows that one list may examine in a transaction: about 8 ms, in which no other write runs. A scan outside of it takes a
     -- twentieth of that time for each row.
     MAX_LIST_ROWS = 2000,
+    TIMED_OUT = {status = 'not_applied', code = 'DEADLINE_PASSED', message = 'A large read has not ended before the deadline'},
 }
 
 ---@class TransactionAnswer
@@ -25,11 +26,10 @@ local serializable_reads = {
 
 local PARSED_KINDS = {row = 'rows', page = 'page', count = 'count', groups = 'count'}
 -- Custom code asks for 1,001 rows if it wants all matches, which are mostly few. A trial scan for so many rows would use up
--- what it may examine. So a page is planned for at most the rows of a GraphQL page.
+-- MAX_LIST_ROWS. So a page is planned for at most the rows of a GraphQL page.
 local MAX_EXPECTED_ROWS = 201
 -- The CPU time for one read of serializable code. Its transaction holds up other writes.
 local SERIALIZABLE_SECONDS = 0.1
-local TIMED_OUT = {status = 'not_applied', code = 'DEADLINE_PASSED', message = 'A large read has not ended before the deadline'}
 
 ---@return TransactionAnswer?
 local function read_rows(query)
@@ -57,7 +57,7 @@ local function read_list(query, limits)
     local answer = answers.build_whole(query, limits)
     local list = answer.results[1]
     if answer.is_timed_out then
-        error(TIMED_OUT, 0)
+        error(serializable_reads.TIMED_OUT, 0)
     elseif list == nil then
         answers.refuse_if_slowed(answer)
         return nil
@@ -114,8 +114,12 @@ function serializable_reads.answer_large(query, deadline_at)
     -- A sum of floats depends on the order of its rows, and so on the plan. Small groups get the plan that they have in a transaction.
     local answer = query.kind == 'groups' and long_reads.run_with_pauses(serializable_reads.answer, query, serializable_reads.MAX_LIST_ROWS)
     answer = answer or read_list(query, {deadline_at = deadline_at, bytes = calls.MAX_LIST_BYTES})
-    local has_end = answer ~= nil and query.kind == 'page' and query.last_row and not query.order.has_derived
-    return answer, has_end and orders.read_key(query.order, query.last_row) or nil
+    if answer == nil or query.kind ~= 'page' then
+        return answer, nil
+    elseif not query.last_row or query.order.has_derived then
+        return answer, nil
+    end
+    return answer, orders.read_key(query.order, query.last_row)
 end
 
 return serializable_reads

@@ -79,9 +79,16 @@ function large_reads.put_off(write, read, query)
         large.space_ids[box.space[name].id] = true
     end
     local watch = write.large_reads.watch
-    -- All reads of a dry run follow all its steps.
-    local follows_steps = (write.request.dry_run and #write.step.targets or read.step_count or 0) > 0
-    large.own = not follows_steps and {} or watch and watch:list_own(large.space_ids)
+    local step_count = read.step_count or 0
+    if write.request.dry_run ~= nil then
+        -- All reads of a dry run follow all its steps.
+        step_count = #write.step.targets
+    end
+    if step_count == 0 then
+        large.own = {}
+    elseif watch ~= nil then
+        large.own = watch:list_own(large.space_ids)
+    end
     table.insert(write.large_reads.put_off, large)
 end
 
@@ -166,7 +173,7 @@ local function answer_and_repeat(write, run)
         long_read_queue.run(answer_put_off, write)
         local may_write = write_gate.pass({deadline = write.expires_at})
         if clock.monotonic() > write.expires_at then
-            return {status = 'not_applied', code = 'DEADLINE_PASSED', message = 'A large read has not ended before the deadline'}
+            return serializable_reads.TIMED_OUT
         elseif not may_write then
             return {status = 'not_applied', code = 'READ_ONLY', message = 'This node may not write now'}
         end
